@@ -7,33 +7,33 @@ use divan::{Bencher, black_box};
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_base::{Duration, Rng, RngStream, Time};
-use edgelag_sim::event_queue::{Pending, Priority};
+use edgelag_sim::event_queue::{EventQueue, Priority};
 
 fn main() {
-    check();
+    check_mean_sojourn_time();
     divan::main();
 }
 
 /// Jobs per sample.
 const JOBS: u64 = 200_000;
 /// Arrivals and services per second; the utilization is 80%.
-const ARRIVALS: f64 = 800.0;
-const SERVICES: f64 = 1_000.0;
+const ARRIVAL_RATE: f64 = 800.0;
+const SERVICE_RATE: f64 = 1_000.0;
 
 #[derive(Clone, Copy)]
 enum Event {
-    Arrives,
-    Leaves,
+    Arrival,
+    Departure,
 }
 
 /// M/M/1: Poisson arrivals, exponential services, one server, first come first served.
 struct Queue {
-    pending: Pending<Event>,
+    pending: EventQueue<Event>,
     rng: Rng,
     /// Arrival times of the jobs in the system, the earliest first.
-    waiting: VecDeque<Time>,
+    arrival_times: VecDeque<Time>,
     /// Number of remaining arrivals.
-    to_come: u64,
+    remaining_arrivals: u64,
     /// Total time in the system of all completed jobs.
     seconds_in_system: f64,
 }
@@ -41,13 +41,13 @@ struct Queue {
 impl Queue {
     fn new(trial: u32, jobs: u64) -> Queue {
         let mut queue = Queue {
-            pending: Pending::default(),
+            pending: EventQueue::default(),
             rng: RngStream::for_trial(5, trial).rng(),
-            waiting: VecDeque::new(),
-            to_come: jobs,
+            arrival_times: VecDeque::new(),
+            remaining_arrivals: jobs,
             seconds_in_system: 0.0,
         };
-        queue.schedule(ARRIVALS, Event::Arrives);
+        queue.schedule(ARRIVAL_RATE, Event::Arrival);
         queue
     }
 
@@ -60,41 +60,41 @@ impl Queue {
     fn run(mut self) -> Queue {
         while let Some(event) = self.pending.pop() {
             match event {
-                Event::Arrives => self.arrive(),
-                Event::Leaves => self.leave(),
+                Event::Arrival => self.arrive(),
+                Event::Departure => self.depart(),
             }
         }
         self
     }
 
     fn arrive(&mut self) {
-        self.waiting.push_back(self.pending.now());
-        self.to_come -= 1;
+        self.arrival_times.push_back(self.pending.now());
+        self.remaining_arrivals -= 1;
 
-        if self.to_come > 0 {
-            self.schedule(ARRIVALS, Event::Arrives);
+        if self.remaining_arrivals > 0 {
+            self.schedule(ARRIVAL_RATE, Event::Arrival);
         }
-        if self.waiting.len() == 1 {
-            self.schedule(SERVICES, Event::Leaves);
+        if self.arrival_times.len() == 1 {
+            self.schedule(SERVICE_RATE, Event::Departure);
         }
     }
 
-    fn leave(&mut self) {
-        let arrival = self.waiting.pop_front().expect("a job is in service");
+    fn depart(&mut self) {
+        let arrival = self.arrival_times.pop_front().expect("a job is in service");
         self.seconds_in_system += self.pending.now().since(arrival).as_secs_f64();
 
-        if !self.waiting.is_empty() {
-            self.schedule(SERVICES, Event::Leaves);
+        if !self.arrival_times.is_empty() {
+            self.schedule(SERVICE_RATE, Event::Departure);
         }
     }
 }
 
 /// The mean time in the system is 1 / (mu - lambda) = 5 ms; over two million jobs it was within
 /// 1%.
-fn check() {
+fn check_mean_sojourn_time() {
     let jobs = 2_000_000;
     let mean = Queue::new(0, jobs).run().seconds_in_system / jobs as f64;
-    let expected = 1.0 / (SERVICES - ARRIVALS);
+    let expected = 1.0 / (SERVICE_RATE - ARRIVAL_RATE);
     assert!(
         (mean / expected - 1.0).abs() < 0.03,
         "{mean} s in the system, expected {expected} s"

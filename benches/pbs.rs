@@ -17,7 +17,7 @@ fn main() {
 }
 
 /// Runs one trial of the scenario `text` with this R and W.
-fn trial(bencher: Bencher, text: &str, [r, w]: [u16; 2]) {
+fn bench_trial(bencher: Bencher, text: &str, [r, w]: [u16; 2]) {
     let settings = [
         format!("namespace.pbs.visibility.isolated_writes={WRITES}"),
         format!("namespace.pbs.replication.quorum.r={r}"),
@@ -33,7 +33,7 @@ fn trial(bencher: Bencher, text: &str, [r, w]: [u16; 2]) {
         run_trial(
             black_box(&scenario.cases[0]),
             0,
-            Execution::Direct,
+            Execution::Partitioned,
             1,
             &|_| true,
         )
@@ -43,10 +43,10 @@ fn trial(bencher: Bencher, text: &str, [r, w]: [u16; 2]) {
 
 #[divan::bench(args = [[1, 1], [2, 1], [1, 2]])]
 fn exponential(bencher: Bencher, r_w: [u16; 2]) {
-    trial(bencher, EXPONENTIAL, r_w);
+    bench_trial(bencher, EXPONENTIAL, r_w);
 }
 
 #[divan::bench(args = [[1, 1], [2, 1], [1, 2]])]
 fn lnkd_ssd(bencher: Bencher, r_w: [u16; 2]) {
-    trial(bencher, LNKD_SSD, r_w);
+    bench_trial(bencher, LNKD_SSD, r_w);
 }

@@ -6,7 +6,7 @@ use divan::Bencher;
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_base::{Duration, Rng, RngStream};
-use edgelag_sim::event_queue::{Pending, Priority};
+use edgelag_sim::event_queue::{EventQueue, Priority};
 
 fn main() {
     divan::main();
@@ -16,35 +16,35 @@ fn main() {
 type Event = [u64; 3];
 
 /// A power of two, because a division per delay would affect the measurement.
-const DRAWN: usize = 1 << 16;
+const DELAY_COUNT: usize = 1 << 16;
 
 /// Delays with a mean of 50 ms, drawn in advance to exclude the random generator from the
 /// measurement.
 struct Delays {
-    drawn: Vec<Duration>,
-    at: usize,
+    samples: Vec<Duration>,
+    cursor: usize,
 }
 
 impl Delays {
     fn new(mut rng: Rng) -> Delays {
         let mut draw = || standard_exponential(&mut rng);
         Delays {
-            drawn: (0..DRAWN)
+            samples: (0..DELAY_COUNT)
                 .map(|_| Duration::from_millis_f64(50.0 * draw()))
                 .collect(),
-            at: 0,
+            cursor: 0,
         }
     }
 
     fn next(&mut self) -> Duration {
-        self.at = (self.at + 1) % DRAWN;
-        self.drawn[self.at]
+        self.cursor = (self.cursor + 1) % DELAY_COUNT;
+        self.samples[self.cursor]
     }
 }
 
 /// The simulator also inspects the next event before it removes it, because an arrival may come
 /// first.
-fn hold(pending: &mut Pending<Event>, delays: &mut Delays) -> bool {
+fn hold(pending: &mut EventQueue<Event>, delays: &mut Delays) -> bool {
     let due = pending.peek();
     let event = pending.pop().expect("as many are put in as taken out");
     pending.schedule_after(delays.next(), Priority(0), event);
@@ -54,7 +54,7 @@ fn hold(pending: &mut Pending<Event>, delays: &mut Delays) -> bool {
 #[divan::bench(args = [30, 1_000, 100_000, 10_000_000], sample_count = 20, sample_size = 200_000)]
 fn hold_at(bencher: Bencher, size: usize) {
     let mut delays = Delays::new(RngStream::for_trial(1, 0).rng());
-    let mut pending = Pending::default();
+    let mut pending = EventQueue::default();
     for number in 0..size {
         pending.schedule_after(delays.next(), Priority(0), [number as u64; 3]);
     }

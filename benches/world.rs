@@ -11,7 +11,7 @@ const GLOBAL_KV: &str = include_str!("../scenarios/bench/global-kv.toml");
 const QUORUM: &str = include_str!("../scenarios/bench/quorum.toml");
 const HITS: &str = include_str!("../scenarios/bench/hits.toml");
 
-const BOTH: [Execution; 2] = [Execution::General, Execution::Direct];
+const EXECUTION_MODES: [Execution; 2] = [Execution::Sequential, Execution::Partitioned];
 
 fn main() {
     divan::main();
@@ -27,44 +27,44 @@ fn load(text: &str, settings: &[&str]) -> Scenario {
 }
 
 /// Approximate number of started operations.
-fn operations(case: &Case) -> u64 {
+fn estimate_operations(case: &Case) -> u64 {
     let rate: f64 = case
-        .populations
+        .client_groups
         .iter()
-        .map(edgelag_model::case::Population::operations_per_second)
+        .map(edgelag_model::case::ClientGroup::operations_per_second)
         .sum();
     (rate * case.duration.as_nanos() as f64 / 1e9) as u64
 }
 
 /// Runs one trial of a scenario with a single case on one thread.
-fn trial(bencher: Bencher, scenario: &Scenario, execution: Execution) {
+fn bench_trial(bencher: Bencher, scenario: &Scenario, execution: Execution) {
     let case = &scenario.cases[0];
     let trial = || run_trial(black_box(case), 0, execution, 1, &|_| true);
     bencher
-        .counter(ItemsCount::new(operations(case)))
+        .counter(ItemsCount::new(estimate_operations(case)))
         .bench_local(trial);
 }
 
 /// Reads and writes to three replicas without a cache.
-#[divan::bench(args = BOTH, sample_count = 20, sample_size = 1)]
+#[divan::bench(args = EXECUTION_MODES, sample_count = 20, sample_size = 1)]
 fn quorum(bencher: Bencher, execution: Execution) {
-    trial(bencher, &load(QUORUM, &[]), execution);
+    bench_trial(bencher, &load(QUORUM, &[]), execution);
 }
 
 /// Cache hits of one key at one location.
-#[divan::bench(args = BOTH, sample_count = 20, sample_size = 1)]
+#[divan::bench(args = EXECUTION_MODES, sample_count = 20, sample_size = 1)]
 fn hits(bencher: Bencher, execution: Execution) {
-    trial(bencher, &load(HITS, &[]), execution);
+    bench_trial(bencher, &load(HITS, &[]), execution);
 }
 
 /// Thirty locations for ten seconds instead of three hundred for a minute.
-#[divan::bench(args = BOTH, sample_count = 10, sample_size = 1)]
+#[divan::bench(args = EXECUTION_MODES, sample_count = 10, sample_size = 1)]
 fn global_kv(bencher: Bencher, execution: Execution) {
     const EDGES: &str = "locations.edges=[\"AKL\", \"AMS\", \"ARN\", \"ATH\", \"BOM\", \"CDG\", \
                          \"CPT\", \"DEL\", \"DFW\", \"DXB\", \"EWR\", \"EZE\", \"FCO\", \"FRA\", \
                          \"GRU\", \"HKG\", \"IAD\", \"ICN\", \"JNB\", \"KIX\", \"LAX\", \"LHR\", \
                          \"MAD\", \"MEL\", \"NRT\", \"ORD\", \"SCL\", \"SEA\", \"SIN\", \"SYD\"]";
-    trial(
+    bench_trial(
         bencher,
         &load(GLOBAL_KV, &[EDGES, "duration=10s"]),
         execution,

@@ -38,13 +38,13 @@ fn main() -> Result<(), Box<dyn Error>> {
         report += "|\n";
     }
     print!("{report}");
-    let folder = std::env::temp_dir().join("edgelag-custom-report");
-    fs::create_dir_all(&folder)?;
-    fs::write(folder.join("report.md"), report)?;
+    let dir = std::env::temp_dir().join("edgelag-custom-report");
+    fs::create_dir_all(&dir)?;
+    fs::write(dir.join("report.md"), report)?;
     fs::write(
-        folder.join("report.html"),
+        dir.join("report.html"),
         results.file("report.html").ok_or("there is no page")?,
     )?;
-    println!("Reports: {}", folder.display());
+    println!("Reports: {}", dir.display());
     Ok(())
 }

@@ -178,6 +178,6 @@
 #[doc(inline)]
 pub use edgelag_api::{
     CostPart, Diagnosis, Error, Estimate, Metric, NameKind, Op, Operation, Options, Query,
-    ReadQuorum, ReplicationPolicy, Results, ScenarioDiagnostic, ScenarioError, SolvedValue, Stage,
-    Stat, Status, Story, TestedFix, ThresholdCheck, WhyError, WhyQuery, run, why,
+    ReadQuorum, RenderedNarrative, ReplicationPolicy, Results, ScenarioDiagnostic, ScenarioError,
+    SolvedValue, Stage, Stat, Status, TestedFix, ThresholdCheck, WhyError, WhyQuery, run, why,
 };

@@ -9,7 +9,7 @@ use clap_complete::Shell;
 
 use edgelag_cli::failure::{IO_ERROR, USER_ERROR};
 use edgelag_cli::output::print_json;
-use edgelag_cli::signals::{end_with_parent, signal_exit_code};
+use edgelag_cli::signals::{exit_with_parent, signal_exit_code};
 use edgelag_cli::{CliError, handle_limits, print_bytes, write_message};
 
 /// Simulate latency and stale reads in geo-replicated key-value stores.
@@ -41,7 +41,7 @@ const HELP_TEMPLATE: &str = "\
 {options}{after-help}";
 
 /// The commands under their headings, as the help lists them.
-const GROUPS: [(&str, &[&str]); 4] = [
+const COMMAND_GROUPS: [(&str, &[&str]); 4] = [
     ("Simulate", &["new", "check", "run", "why", "report"]),
     ("Measure a real store", &["probe", "calibrate", "validate"]),
     ("Test your code", &["serve", "history"]),
@@ -52,10 +52,10 @@ const GROUPS: [(&str, &[&str]); 4] = [
 #[derive(Debug, Subcommand)]
 enum Command {
     #[command(flatten)]
-    Simulate(Box<edgelag_cli::Command>),
+    Simulate(Box<edgelag_cli::CoreCommand>),
     #[cfg(feature = "measure")]
     #[command(flatten)]
-    Measure(edgelag_measure::Command),
+    Measure(edgelag_measure::MeasureCommand),
     /// Serve the simulated store to Workers, wrangler and tests
     ///
     /// Implements the Workers KV protocol for workerd, miniflare and `wrangler dev`, and
@@ -73,12 +73,12 @@ enum Command {
     Play(edgelag_teach::PlayArgs),
     /// Print a JSON Schema, shell completions or manual pages
     #[command(subcommand)]
-    Generate(Generated),
+    Generate(Artifact),
 }
 
 /// What `generate` prints.
 #[derive(Debug, Subcommand)]
-enum Generated {
+enum Artifact {
     /// The JSON Schema of scenario files, for editor support, or of results
     Schema {
         /// Which files or output the schema describes
@@ -124,18 +124,20 @@ impl From<Color> for ColorChoice {
 
 fn main() -> ExitCode {
     if !cfg!(windows) {
-        return start();
+        return real_main();
     }
     // The limits for nested input assume the stack of Unix. On Windows, the first thread has an
     // eighth of it.
-    let thread = std::thread::Builder::new().stack_size(8 << 20).spawn(start);
+    let thread = std::thread::Builder::new()
+        .stack_size(8 << 20)
+        .spawn(real_main);
     thread
         .ok()
         .and_then(|thread| thread.join().ok())
         .unwrap_or(ExitCode::from(IO_ERROR))
 }
 
-fn start() -> ExitCode {
+fn real_main() -> ExitCode {
     let parsed = with_grouped_commands(Args::command())
         .try_get_matches()
         .and_then(|matches| Args::from_arg_matches(&matches));
@@ -145,7 +147,7 @@ fn start() -> ExitCode {
     };
 
     ColorChoice::from(args.color).write_global();
-    if let Err(error) = handle_limits().and_then(|()| end_with_parent()) {
+    if let Err(error) = handle_limits().and_then(|()| exit_with_parent()) {
         return CliError::io("installing signal handlers", &error).report();
     }
 
@@ -157,20 +159,17 @@ fn start() -> ExitCode {
 }
 
 /// Adds the list of commands for [`HELP_TEMPLATE`].
-fn with_grouped_commands(program: clap::Command) -> clap::Command {
-    let heading_style = *program.get_styles().get_header();
-    let name_style = *program.get_styles().get_literal();
-    let names = GROUPS.iter().flat_map(|(_, names)| *names);
+fn with_grouped_commands(cli: clap::Command) -> clap::Command {
+    let heading_style = *cli.get_styles().get_header();
+    let name_style = *cli.get_styles().get_literal();
+    let names = COMMAND_GROUPS.iter().flat_map(|(_, names)| *names);
     let width = names.map(|name| name.len()).max().unwrap_or(0);
 
     let mut groups = Vec::new();
-    for (heading, names) in GROUPS {
+    for (heading, names) in COMMAND_GROUPS {
         // The commands of an add-on are missing if the program was built without it.
         let mut lines = String::new();
-        for command in names
-            .iter()
-            .filter_map(|name| program.find_subcommand(name))
-        {
+        for command in names.iter().filter_map(|name| cli.find_subcommand(name)) {
             let name = command.get_name();
             let about = command
                 .get_about()
@@ -184,7 +183,7 @@ fn with_grouped_commands(program: clap::Command) -> clap::Command {
             groups.push(format!("{heading_style}{heading}:{heading_style:#}{lines}"));
         }
     }
-    program.before_help(groups.join("\n\n"))
+    cli.before_help(groups.join("\n\n"))
 }
 
 /// clap returns the help and the version as errors, too.
@@ -208,44 +207,48 @@ fn run(command: &Command) -> Result<ExitCode, CliError> {
         Command::Serve(args) => edgelag_serve::serve(args),
         #[cfg(feature = "teach")]
         Command::Play(args) => edgelag_teach::play(args),
-        Command::Generate(generated) => generate(generated).map(|()| ExitCode::SUCCESS),
+        Command::Generate(artifact) => generate(artifact).map(|()| ExitCode::SUCCESS),
     }
 }
 
-fn generate(generated: &Generated) -> Result<(), CliError> {
-    match generated {
-        Generated::Schema { subject } => print_json(match subject {
+fn generate(artifact: &Artifact) -> Result<(), CliError> {
+    match artifact {
+        Artifact::Schema { subject } => print_json(match subject {
             SchemaSubject::Scenario => edgelag_api::SCENARIO_SCHEMA,
             SchemaSubject::Results => edgelag_api::RESULTS_SCHEMA,
         }),
-        Generated::Completions { shell } => {
+        Artifact::Completions { shell } => {
             let mut script = Vec::new();
             clap_complete::generate(*shell, &mut Args::command(), "edgelag", &mut script);
             print_bytes(&script)
         }
-        Generated::Man => {
-            let pages =
-                manual().map_err(|error| CliError::io("writing the manual pages", &error))?;
+        Artifact::Man => {
+            let pages = render_man_pages()
+                .map_err(|error| CliError::io("writing the manual pages", &error))?;
             print_bytes(&pages)
         }
     }
 }
 
 /// The manual pages of the program and of each command, concatenated.
-fn manual() -> std::io::Result<Vec<u8>> {
-    let mut program = Args::command();
-    program.build();
+fn render_man_pages() -> std::io::Result<Vec<u8>> {
+    let mut cli = Args::command();
+    cli.build();
 
     let mut pages = Vec::new();
-    write_pages("edgelag", &program, &mut pages)?;
+    write_pages("edgelag", &cli, &mut pages)?;
     Ok(pages)
 }
 
 fn write_pages(name: &str, command: &clap::Command, pages: &mut Vec<u8>) -> std::io::Result<()> {
     clap_mangen::Man::new(command.clone().name(name.to_owned())).render(pages)?;
-    for inner in command.get_subcommands() {
-        if inner.get_name() != "help" && !inner.is_hide_set() {
-            write_pages(&format!("{name}-{}", inner.get_name()), inner, pages)?;
+    for subcommand in command.get_subcommands() {
+        if subcommand.get_name() != "help" && !subcommand.is_hide_set() {
+            write_pages(
+                &format!("{name}-{}", subcommand.get_name()),
+                subcommand,
+                pages,
+            )?;
         }
     }
     Ok(())

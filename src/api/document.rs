@@ -5,10 +5,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use edgelag_experiment::{
-    Candidate, Compared, Decision, MetricValue, Missing, SolvedValue, Status,
+    Candidate, Decision, MetricComparison, MetricValue, MissingReason, SolvedValue, Status,
 };
 use edgelag_model::case::{MetricKey, MetricSelector};
-use edgelag_report::{Bundle, Extent, sample_in_words};
+use edgelag_report::{Bundle, Verbosity, describe_sample};
 
 use crate::estimate::Estimate;
 use crate::threshold_check::ThresholdCheck;
@@ -81,12 +81,12 @@ impl<'a> ResultsDocument<'a> {
 
         let report = bundle.report();
         let case_runs = &bundle.results.case_runs;
-        let first = if report.comparison.is_some() {
+        let baseline = if report.comparison.is_some() {
             case_runs.first()
         } else {
             None
         };
-        let variants = first.map(|_| case_runs.iter().map(|run| run.label.as_str()).collect());
+        let variants = baseline.map(|_| case_runs.iter().map(|run| run.label.as_str()).collect());
 
         let differences = report
             .comparison
@@ -96,16 +96,16 @@ impl<'a> ResultsDocument<'a> {
             version: VERSION,
             scenario: report.scenario,
             title: report.title,
-            summary: bundle.summary(&decision, Extent::Usual).lines,
-            sample: sample_in_words(&Vec::from_iter(&bundle.scenario.cases)),
-            outcome: decision.outcome,
+            summary: bundle.summary(&decision, Verbosity::Normal).lines,
+            sample: describe_sample(&Vec::from_iter(&bundle.scenario.cases)),
+            outcome: decision.verdict,
             chosen: decision.chosen.iter().map(label).collect(),
             solved: decision.solved_values(),
             metrics: MetricEntry::all(&decision),
             notes: bundle.warnings,
             partial: bundle.partial,
-            seed: first.map(|run| run.case(&bundle.scenario.cases).seed),
-            trials: first.map(|run| run.trials),
+            seed: baseline.map(|run| run.case(&bundle.scenario.cases).seed),
+            trials: baseline.map(|run| run.trials),
             variants,
             estimates: report.summary.reported_rows().map(Estimate::from).collect(),
             comparison: differences.map(Iterator::collect),
@@ -146,41 +146,48 @@ struct MetricEntry {
 
 impl MetricEntry {
     fn all(decision: &Decision) -> Vec<MetricEntry> {
-        let objective = decision.objective.map(|it| &it.selection);
+        let objective = decision.objective.map(|objective| &objective.selector);
         let thresholds = decision
             .thresholds()
             .into_iter()
-            .map(|threshold| &threshold.selection);
-        let asked = thresholds.chain(objective).chain(decision.shown()).cloned();
+            .map(|threshold| &threshold.selector);
+        let requested = thresholds
+            .chain(objective)
+            .chain(decision.shown_metrics())
+            .cloned();
 
         let candidates = &decision.candidates;
-        let is_known = |&metric: &MetricKey| candidates.iter().any(|it| it.value(metric).is_ok());
-        let others = MetricKey::all().filter(is_known).map(MetricSelector::new);
-        let selections: Vec<MetricSelector> = asked.chain(others).unique().collect();
+        let has_value = |&metric: &MetricKey| {
+            candidates
+                .iter()
+                .any(|candidate| candidate.value(metric).is_ok())
+        };
+        let others = MetricKey::all().filter(has_value).map(MetricSelector::new);
+        let selectors: Vec<MetricSelector> = requested.chain(others).unique().collect();
 
-        let pairs = candidates.iter().cartesian_product(&selections);
+        let pairs = candidates.iter().cartesian_product(&selectors);
         pairs
-            .map(|(candidate, it)| MetricEntry::new(candidate, it))
+            .map(|(candidate, selector)| MetricEntry::new(candidate, selector))
             .collect()
     }
 
-    fn new(candidate: &Candidate, selection: &MetricSelector) -> MetricEntry {
-        let reading = candidate.value(selection);
-        let value = reading.as_ref().ok();
+    fn new(candidate: &Candidate, selector: &MetricSelector) -> MetricEntry {
+        let lookup = candidate.value(selector);
+        let value = lookup.as_ref().ok();
         let interval = value.and_then(|value| value.estimate.interval);
 
         MetricEntry {
             case: candidate.assessment.case.clone(),
-            metric: selection.metric.to_string(),
-            namespace: value.and_then(MetricValue::namespace_in_files),
+            metric: selector.metric.to_string(),
+            namespace: value.and_then(MetricValue::namespace_label),
             location: value.and_then(|value| value.location.clone()),
             phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
-            unit: selection.metric.unit().name(),
+            unit: selector.metric.unit().name(),
             value: value.map(|value| value.estimate.value),
             ci_lo: interval.map(|(low, _)| low),
             ci_hi: interval.map(|(_, high)| high),
-            at_least: value.is_some_and(|value| value.is_at_least),
-            missing: reading.as_ref().err().copied().map(Missing::name),
+            at_least: value.is_some_and(|value| value.is_lower_bound),
+            missing: lookup.as_ref().err().copied().map(MissingReason::name),
         }
     }
 }
@@ -225,9 +232,9 @@ struct DifferenceEntry<'a> {
     phase: String,
 }
 
-impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
-    fn from(row: &'a Compared) -> Self {
-        let Compared {
+impl<'a> From<&'a MetricComparison> for DifferenceEntry<'a> {
+    fn from(row: &'a MetricComparison) -> Self {
+        let MetricComparison {
             a, b, difference, ..
         } = row;
         DifferenceEntry {

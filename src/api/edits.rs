@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_report::{seed_and_trials, shell_quote};
+use edgelag_report::{seed_and_trial_flags, shell_quote};
 use edgelag_scenario::text::escape;
 use edgelag_scenario::{Scenario, SearchValue, Setting, Shortlist};
 
@@ -120,8 +120,8 @@ impl Edits {
 
     /// The command line `edgelag VERB ARGUMENTS …` that makes these changes, with the seed and the
     /// number of trials of the loaded scenario.
-    pub fn command(&self, verb: &str, arguments: &[String], scenario: &Scenario) -> String {
-        let mut words = vec!["edgelag".to_owned(), verb.to_owned()];
+    pub fn command(&self, subcommand: &str, arguments: &[String], scenario: &Scenario) -> String {
+        let mut words = vec!["edgelag".to_owned(), subcommand.to_owned()];
         words.extend(arguments.iter().map(|argument| quote(argument)));
 
         for (option, list) in [("--on", &self.on), ("--regions", &self.regions)] {
@@ -149,7 +149,7 @@ impl Edits {
         if self.skip_bad_rows {
             words.push("--skip-bad-rows".to_owned());
         }
-        words.extend(seed_and_trials(scenario));
+        words.extend(seed_and_trial_flags(scenario));
         words.join(" ")
     }
 }

@@ -121,19 +121,19 @@ pub struct ScenarioDiagnostic {
 
 impl ScenarioDiagnostic {
     fn new(diagnostic: &Diagnostic, sources: &SourceMap) -> ScenarioDiagnostic {
-        let located = sources.locate(&diagnostic.primary.span);
-        let source = located.as_ref().map_or("", |located| located.name);
-        let before = located
+        let position = sources.locate(&diagnostic.primary.span);
+        let source = position.as_ref().map_or("", |position| position.name);
+        let prefix = position
             .as_ref()
-            .map_or("", |located| &located.text[..located.range.start]);
-        let line_before = before.rsplit('\n').next().unwrap_or_default();
+            .map_or("", |position| &position.text[..position.range.start]);
+        let line_prefix = prefix.rsplit('\n').next().unwrap_or_default();
 
         ScenarioDiagnostic {
             message: diagnostic.message.clone(),
             help: diagnostic.help.clone(),
             source: source.to_owned(),
-            line: before.matches('\n').count() + 1,
-            column: line_before.chars().count() + 1,
+            line: prefix.matches('\n').count() + 1,
+            column: line_prefix.chars().count() + 1,
         }
     }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_experiment::{Row, Scope};
+use edgelag_experiment::{Scope, SummaryRow};
 use edgelag_model::case::MetricKey;
 use edgelag_report::format_estimate;
 use edgelag_stats as stats;
@@ -60,9 +60,9 @@ impl Estimate {
         case: &str,
         scope: &Scope,
         measure: MetricKey,
-        estimate: stats::Estimate,
+        estimate: stats::IntervalEstimate,
     ) -> Estimate {
-        let stats::Estimate {
+        let stats::IntervalEstimate {
             value,
             interval,
             trials,
@@ -87,15 +87,15 @@ impl Estimate {
     }
 }
 
-impl From<&Row> for Estimate {
-    fn from(row: &Row) -> Estimate {
-        Estimate::new(&row.case, row.scope(), row.measure(), row.estimate)
+impl From<&SummaryRow> for Estimate {
+    fn from(row: &SummaryRow) -> Estimate {
+        Estimate::new(&row.case, row.scope(), row.metric_key(), row.estimate)
     }
 }
 
 impl fmt::Display for Estimate {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        let estimate = stats::Estimate {
+        let estimate = stats::IntervalEstimate {
             value: self.value,
             interval: self.interval(),
             trials: self.trials,

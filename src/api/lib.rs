@@ -22,7 +22,7 @@ pub use document::results_schema;
 #[doc(hidden)]
 pub use document::{RESULTS_SCHEMA, ResultsDocument};
 pub use edgelag_experiment::{SolvedValue, Status};
-pub use edgelag_explain::Story;
+pub use edgelag_explain::RenderedNarrative;
 pub use edgelag_explain::{NameKind, TestedFix, WhyError, WhyQuery};
 pub use edgelag_model::case::Stage;
 pub use edgelag_model::case::{MetricName as Metric, Stat};

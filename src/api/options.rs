@@ -25,8 +25,8 @@ type OnProgress<'a> = dyn Fn(f64) -> bool + Send + Sync + 'a;
 pub struct Options<'a> {
     name: Option<String>,
     threads: Option<usize>,
-    contents: BTreeMap<String, Vec<u8>>,
-    read: Option<Arc<ReadFile<'a>>>,
+    files: BTreeMap<String, Vec<u8>>,
+    file_reader: Option<Arc<ReadFile<'a>>>,
     progress: Option<Arc<OnProgress<'a>>>,
     pub(super) edits: Edits,
     pub(super) policies: CustomPolicies,
@@ -151,7 +151,7 @@ impl<'a> Options<'a> {
     /// Provides a file that the scenario references, such as a trace. Can be called several times.
     #[must_use]
     pub fn file(mut self, name: impl Into<String>, content: impl Into<Vec<u8>>) -> Self {
-        self.contents.insert(name.into(), content.into());
+        self.files.insert(name.into(), content.into());
         self
     }
 
@@ -166,7 +166,7 @@ impl<'a> Options<'a> {
         mut self,
         read: impl Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a,
     ) -> Self {
-        self.read = Some(Arc::new(read));
+        self.file_reader = Some(Arc::new(read));
         self
     }
 
@@ -218,17 +218,17 @@ impl<'a> Options<'a> {
     }
 
     /// Returns whether to continue.
-    pub(super) fn report_progress(&self, share: f64) -> bool {
+    pub(super) fn report_progress(&self, fraction: f64) -> bool {
         self.progress
             .as_ref()
-            .is_none_or(|progress| progress(share))
+            .is_none_or(|progress| progress(fraction))
     }
 
-    pub(super) fn file_named(&self, name: &str) -> Result<SourceFile, String> {
-        if let Some(content) = self.contents.get(name) {
+    pub(super) fn open_file(&self, name: &str) -> Result<SourceFile, String> {
+        if let Some(content) = self.files.get(name) {
             return Ok(content.clone().into());
         }
-        let Some(read) = &self.read else {
+        let Some(read) = &self.file_reader else {
             return Err("no such file is provided".to_owned());
         };
         read(name)

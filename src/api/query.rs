@@ -4,7 +4,7 @@ use std::fmt;
 
 use edgelag_experiment::{CaseMetrics, Summary};
 use edgelag_model::case::{
-    Case, EACH_LOCATION, LocationFilter, MetricKey, MetricSelector, OpLabel, Period, Phase,
+    Case, EACH_LOCATION, LocationFilter, MetricKey, MetricSelector, OpLabel, Phase, TimeFilter,
 };
 
 use crate::error::Error;
@@ -98,14 +98,14 @@ impl<'r> Query<'r> {
     /// }
     /// ```
     pub fn phase(mut self, stage: Stage) -> Self {
-        self.selector.period = Period::Phase(Phase::for_all(stage));
+        self.selector.period = TimeFilter::Phase(Phase::for_all(stage));
         self
     }
 
     /// Selects the time during one incident or its recovery, by its name in the scenario:
     /// `cable` for `[fault.cable]`.
     pub fn phase_of(mut self, stage: Stage, incident: impl Into<String>) -> Self {
-        self.selector.period = Period::Phase(Phase {
+        self.selector.period = TimeFilter::Phase(Phase {
             incident: Some(incident.into()),
             stage,
         });
@@ -119,8 +119,8 @@ impl<'r> Query<'r> {
     pub fn estimate(&self) -> Result<Estimate, Error> {
         match &self.estimates()[..] {
             [only] => Ok(only.clone()),
-            [] => Err(self.no_estimate()),
-            several => Err(self.several_estimates(several)),
+            [] => Err(self.no_match_error()),
+            matches => Err(self.ambiguity_error(matches)),
         }
     }
 
@@ -131,7 +131,7 @@ impl<'r> Query<'r> {
             if self.case.as_ref().is_some_and(|label| *label != case.label) {
                 continue;
             }
-            for metric in self.keys(case) {
+            for metric in self.metric_keys(case) {
                 let selector = MetricSelector {
                     metric,
                     ..self.selector.clone()
@@ -142,7 +142,7 @@ impl<'r> Query<'r> {
         estimates
     }
 
-    fn keys(&self, case: &Case) -> Vec<MetricKey> {
+    fn metric_keys(&self, case: &Case) -> Vec<MetricKey> {
         let key = self.selector.metric;
         let default = if key.name == Metric::LostWrites {
             case.lost_writes_key()
@@ -155,48 +155,52 @@ impl<'r> Query<'r> {
     }
 
     /// Names the first filter that matches nothing by itself.
-    fn no_estimate(&self) -> Error {
+    fn no_match_error(&self) -> Error {
         let metric = self.selector.metric.name;
-        let all = || Query::new(self.cases, self.summary, metric);
+        let base_query = || Query::new(self.cases, self.summary, metric);
         let phase = match &self.selector.period {
-            Period::Phase(phase) => Some(phase),
-            Period::Worst | Period::Normal => None,
+            TimeFilter::Phase(phase) => Some(phase),
+            TimeFilter::Worst | TimeFilter::Normal => None,
         };
         let filters = [
             phase.map(|phase| {
                 (
                     format!("phase `{phase}`"),
                     Query {
-                        selector: all().selector.in_period(Period::Phase(phase.clone())),
-                        ..all()
+                        selector: base_query()
+                            .selector
+                            .in_period(TimeFilter::Phase(phase.clone())),
+                        ..base_query()
                     },
                 )
             }),
             self.case
                 .as_ref()
-                .map(|name| (format!("case `{name}`"), all().in_case(name))),
-            self.selector
-                .namespace
-                .as_ref()
-                .map(|name| (format!("namespace `{name}`"), all().in_namespace(name))),
+                .map(|name| (format!("case `{name}`"), base_query().in_case(name))),
+            self.selector.namespace.as_ref().map(|name| {
+                (
+                    format!("namespace `{name}`"),
+                    base_query().in_namespace(name),
+                )
+            }),
             self.selector
                 .flow
                 .as_ref()
-                .map(|name| (format!("flows of `{name}`"), all().of_client(name))),
+                .map(|name| (format!("flows of `{name}`"), base_query().of_client(name))),
             self.selector
                 .single_location()
-                .map(|name| (format!("location `{name}`"), all().at(name))),
+                .map(|name| (format!("location `{name}`"), base_query().at(name))),
             self.op.map(|op| {
                 (
                     format!("operation `{op}`"),
                     Query {
                         op: Some(op),
-                        ..all()
+                        ..base_query()
                     },
                 )
             }),
             self.stat
-                .map(|stat| (format!("statistic `{stat}`"), all().stat(stat))),
+                .map(|stat| (format!("statistic `{stat}`"), base_query().stat(stat))),
         ];
 
         let unmet = match filters
@@ -209,11 +213,11 @@ impl<'r> Query<'r> {
         };
         Error::NoEstimate {
             metric: metric.name(),
-            unmet: (!all().estimates().is_empty()).then_some(unmet),
+            unmet: (!base_query().estimates().is_empty()).then_some(unmet),
         }
     }
 
-    fn several_estimates(&self, matches: &[Estimate]) -> Error {
+    fn ambiguity_error(&self, matches: &[Estimate]) -> Error {
         let mut methods = Vec::new();
         if matches
             .iter()

@@ -13,7 +13,7 @@ use crate::document::ResultsDocument;
 use crate::error::Error;
 use crate::estimate::Estimate;
 use crate::options::Options;
-use crate::pipeline::Findings;
+use crate::pipeline::RunOutput;
 use crate::query::{Query, look_up};
 use crate::threshold_check::ThresholdCheck;
 use crate::{Metric, Status};
@@ -26,7 +26,7 @@ pub struct Results {
     command: String,
     png: bool,
     scenario: Scenario,
-    findings: Findings,
+    output: RunOutput,
     /// The files that the scenario references.
     inputs: Vec<ScenarioInput>,
     /// Created on first use.
@@ -37,7 +37,7 @@ impl Results {
     pub(super) fn new(
         options: &Options,
         scenario: Scenario,
-        findings: Findings,
+        output: RunOutput,
         inputs: Vec<ScenarioInput>,
     ) -> Results {
         Results {
@@ -45,20 +45,20 @@ impl Results {
             command: options.command(&scenario),
             png: options.png,
             scenario,
-            findings,
+            output,
             inputs,
             files: OnceLock::new(),
         }
     }
 
     /// The comparison of `why`, which no command of `run` repeats.
-    pub(super) fn for_fixes(scenario: Scenario, findings: Findings) -> Results {
+    pub(super) fn for_fixes(scenario: Scenario, output: RunOutput) -> Results {
         Results {
             name: "fixes".to_owned(),
             command: String::new(),
             png: false,
             scenario,
-            findings,
+            output,
             inputs: Vec::new(),
             files: OnceLock::new(),
         }
@@ -102,18 +102,18 @@ impl Results {
 
     /// The check of each threshold in each case, in the order of `thresholds.csv`.
     pub fn thresholds(&self) -> impl Iterator<Item = ThresholdCheck> + '_ {
-        ThresholdCheck::all(&self.findings.results)
+        ThresholdCheck::all(&self.output.results)
     }
 
     /// The overall threshold status, matching the exit code of `edgelag run`; `None` without
     /// thresholds.
     pub fn status(&self) -> Option<Status> {
-        self.findings.results.decide(&self.scenario).outcome
+        self.output.results.decide(&self.scenario).verdict
     }
 
     /// If the objective is a setting: its value for each system, variant or point of a sweep.
     pub fn solved(&self) -> Vec<SolvedValue> {
-        self.findings.results.decide(&self.scenario).solved_values()
+        self.output.results.decide(&self.scenario).solved_values()
     }
 
     /// Warnings and notes about the scenario, such as a warm-up that is too short.
@@ -123,14 +123,14 @@ impl Results {
 
     /// Whether the run was stopped before all trials ended.
     pub fn is_partial(&self) -> bool {
-        self.findings.is_partial
+        self.output.is_partial
     }
 
     /// The content of a file that the command writes: `summary.csv`, `latency.csv`,
     /// `report.html`, `run.json`, …
     pub fn file(&self, name: &str) -> Option<&[u8]> {
         self.files()
-            .find(|(known, _)| *known == name)
+            .find(|(file_name, _)| *file_name == name)
             .map(|(_, content)| content)
     }
 
@@ -138,7 +138,7 @@ impl Results {
     pub fn files(&self) -> impl Iterator<Item = (&str, &[u8])> {
         let files = self.files.get_or_init(|| {
             let (mut files, manifest) =
-                self.with_bundle(|bundle| self.findings.files(bundle, self.png));
+                self.with_bundle(|bundle| self.output.files(bundle, self.png));
             files.push(("run.json".to_owned(), manifest));
             files
         });
@@ -150,13 +150,13 @@ impl Results {
     /// The charts of the report, in its order. `decision` must be [`Bundle::decision`].
     #[doc(hidden)]
     pub fn charts(&self, decision: &Decision) -> Vec<Chart> {
-        self.with_bundle(|bundle| self.findings.story.illustrate(bundle, decision).charts)
+        self.with_bundle(|bundle| self.output.narrative.visuals(bundle, decision).charts)
     }
 
     /// All estimates.
     #[doc(hidden)]
     pub fn summary(&self) -> &Summary {
-        &self.findings.results.summary
+        &self.output.results.summary
     }
 
     /// Applies a function to the data behind the summary, the charts and the files.
@@ -164,10 +164,10 @@ impl Results {
     pub fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
         apply(&Bundle {
             name: &self.name,
-            warnings: &self.scenario.warnings_besides_summary(),
+            warnings: &self.scenario.run_warnings(),
             command: &self.command,
             inputs: &self.inputs,
-            ..self.findings.bundle(&self.scenario)
+            ..self.output.bundle(&self.scenario)
         })
     }
 }

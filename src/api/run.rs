@@ -12,7 +12,7 @@ use edgelag_sim::Execution;
 use crate::edits::Edits;
 use crate::error::Error;
 use crate::options::Options;
-use crate::pipeline::{Detail, MemoryStore, MemoryTrials, Pipeline};
+use crate::pipeline::{MemoryStore, MemoryTrials, Pipeline, ResultDetail};
 use crate::results::Results;
 
 /// Runs the scenario in `text`, as `edgelag run` does.
@@ -25,57 +25,59 @@ use crate::results::Results;
 /// The scenario is invalid, a trial exceeds its limits, or the run stops before its first trial
 /// ends.
 pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
-    let Loaded { scenario, inputs } = load(text, options)?;
+    let LoadedScenario { scenario, inputs } = load(text, options)?;
 
     let threads = options.thread_count();
-    let progress = Progress::new(options, &scenario);
-    let on_progress = |fraction| progress.add(fraction);
+    let progress = ProgressReporter::new(options, &scenario);
+    let on_progress = |fraction| progress.advance(fraction);
     let reload =
-        |edits: &Edits| load_scenario(text, options, edits, &|name| options.file_named(name));
+        |edits: &Edits| load_scenario(text, options, edits, &|name| options.open_file(name));
 
-    let start = Pipeline::new(&scenario, Execution::Direct, threads)?;
+    let base_pipeline = Pipeline::new(&scenario, Execution::Partitioned, threads)?;
     let trials = MemoryTrials::default();
     let assess = |step: &Pipeline, _: &Edits| {
         let mut store = MemoryStore::new(step.scenario(), &trials, threads, &on_progress);
         Ok(step.assess(&mut store)?)
     };
-    let outcome = start.search(&options.edits, reload, assess)?;
-    let solved = outcome.map(|outcome| outcome.scenario);
+    let outcome = base_pipeline.search(&options.edits, reload, assess)?;
+    let solved_scenario = outcome.map(|outcome| outcome.scenario);
 
-    let pipeline = start.for_step(solved.as_ref().unwrap_or(&scenario));
+    let pipeline = base_pipeline.for_step(solved_scenario.as_ref().unwrap_or(&scenario));
     let mut store = MemoryStore::new(pipeline.scenario(), &trials, threads, &on_progress);
-    let allotment = pipeline.allot(&mut store)?;
-    if allotment.trial_count() == 0 {
+    let completed_trials = pipeline.run_rounds(&mut store)?;
+    if completed_trials.trial_count() == 0 {
         return Err(Error::Stopped);
     }
-    let findings = pipeline.findings(&allotment, &store, Detail::Estimates)?;
+    let output = pipeline.aggregate(&completed_trials, &store, ResultDetail::Estimates)?;
     drop(store);
     Ok(Results::new(
         options,
-        solved.unwrap_or(scenario),
-        findings,
+        solved_scenario.unwrap_or(scenario),
+        output,
         inputs,
     ))
 }
 
 /// A scenario, and what `run.json` stores of the files that it names.
-pub(crate) struct Loaded {
+pub(crate) struct LoadedScenario {
     pub(crate) scenario: Scenario,
     pub(crate) inputs: Vec<ScenarioInput>,
 }
 
 /// Loads a scenario with the edits, files and policies of the options.
-pub(crate) fn load(text: &str, options: &Options) -> Result<Loaded, Error> {
-    let opened: RefCell<BTreeMap<String, SourceFile>> = RefCell::default();
+pub(crate) fn load(text: &str, options: &Options) -> Result<LoadedScenario, Error> {
+    let opened_files: RefCell<BTreeMap<String, SourceFile>> = RefCell::default();
     let open = |name: &str| {
-        let file = options.file_named(name)?;
-        opened.borrow_mut().insert(name.to_owned(), file.clone());
+        let file = options.open_file(name)?;
+        opened_files
+            .borrow_mut()
+            .insert(name.to_owned(), file.clone());
         Ok(file)
     };
     let scenario = load_scenario(text, options, &options.edits, &open)?;
 
     let mut inputs = Vec::new();
-    for (name, file) in opened.into_inner() {
+    for (name, file) in opened_files.into_inner() {
         // Other scenarios are part of the merged text.
         if is_scenario_file(&name) {
             continue;
@@ -90,7 +92,7 @@ pub(crate) fn load(text: &str, options: &Options) -> Result<Loaded, Error> {
             content,
         });
     }
-    Ok(Loaded { scenario, inputs })
+    Ok(LoadedScenario { scenario, inputs })
 }
 
 fn load_scenario(
@@ -111,46 +113,46 @@ fn load_scenario(
 }
 
 /// Reports progress from all threads to the caller's function.
-pub(crate) struct Progress<'a> {
+pub(crate) struct ProgressReporter<'a> {
     options: &'a Options<'a>,
     /// The most trials that the run can have.
-    trials: f64,
+    total_trials: f64,
     state: Mutex<ProgressState>,
 }
 
 #[derive(Default)]
 struct ProgressState {
     /// The number of finished trials, with fractions.
-    finished: f64,
+    completed_trials: f64,
     /// Whether the caller has stopped the run. Its function is then not called again.
     is_stopped: bool,
 }
 
-impl<'a> Progress<'a> {
-    fn new(options: &'a Options<'a>, scenario: &Scenario) -> Progress<'a> {
+impl<'a> ProgressReporter<'a> {
+    fn new(options: &'a Options<'a>, scenario: &Scenario) -> ProgressReporter<'a> {
         /// The values that a search usually tries.
         const SEARCH_STEPS: f64 = 10.0;
 
         let steps = scenario.search.as_ref().map_or(1.0, |_| SEARCH_STEPS);
         let trials = scenario.cases.iter().map(|case| case.rounds.last());
-        Progress::for_trials(options, steps * trials.map(f64::from).sum::<f64>())
+        ProgressReporter::for_trials(options, steps * trials.map(f64::from).sum::<f64>())
     }
 
-    pub(crate) fn for_trials(options: &'a Options<'a>, trials: f64) -> Progress<'a> {
-        Progress {
+    pub(crate) fn for_trials(options: &'a Options<'a>, total_trials: f64) -> ProgressReporter<'a> {
+        ProgressReporter {
             options,
-            trials,
+            total_trials,
             state: Mutex::default(),
         }
     }
 
     /// Adds a fraction of a trial; returns whether to continue.
-    pub(crate) fn add(&self, fraction: f64) -> bool {
+    pub(crate) fn advance(&self, fraction: f64) -> bool {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        state.finished += fraction;
+        state.completed_trials += fraction;
         if !state.is_stopped {
-            let share = (state.finished / self.trials).min(1.0);
-            state.is_stopped = !self.options.report_progress(share);
+            let progress = (state.completed_trials / self.total_trials).min(1.0);
+            state.is_stopped = !self.options.report_progress(progress);
         }
         !state.is_stopped
     }

@@ -55,7 +55,7 @@ pub struct ThresholdCheck {
 impl ThresholdCheck {
     /// The checks of all thresholds, case by case.
     pub(crate) fn all(
-        results: &edgelag_experiment::Results,
+        results: &edgelag_experiment::ExperimentResults,
     ) -> impl Iterator<Item = ThresholdCheck> {
         results
             .checks()
@@ -64,7 +64,7 @@ impl ThresholdCheck {
 
     fn new(assessment: &Assessment, check: &Check) -> ThresholdCheck {
         let threshold = &check.threshold;
-        let metric = threshold.selection.metric;
+        let metric = threshold.selector.metric;
         let value = check.value.as_ref().ok();
         let interval = value.and_then(|value| value.estimate.interval);
 
@@ -73,19 +73,19 @@ impl ThresholdCheck {
             threshold: threshold.text.clone(),
             metric: metric.to_string(),
             label: metric.label(),
-            namespace: value.and_then(MetricValue::namespace_in_files),
+            namespace: value.and_then(MetricValue::namespace_label),
             location: value.and_then(|value| value.location.clone()),
             phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
             value: value.map(|value| value.estimate.value),
-            is_at_least: value.is_some_and(|value| value.is_at_least),
+            is_at_least: value.is_some_and(|value| value.is_lower_bound),
             unit: metric.unit().name(),
-            is_share: metric.unit() == Unit::Share,
+            is_share: metric.unit() == Unit::Fraction,
             ci_lo: interval.map(|(low, _)| low),
             ci_hi: interval.map(|(_, high)| high),
             operator: threshold.operator.symbol(),
             limit: threshold.limit,
-            status: assessment.status_of(check),
-            reason: assessment.reason_of(check),
+            status: assessment.status_for(check),
+            reason: assessment.reason_for(check),
             trials: assessment.trials,
         }
     }

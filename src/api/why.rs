@@ -1,19 +1,19 @@
 //! Explains a stale read or a failed flow, and tests fixes.
 
-use edgelag_explain::{Inquiry, Story, TestedFix, WhyQuery};
+use edgelag_explain::{Explainer, RenderedNarrative, TestedFix, WhyQuery};
 
 use crate::error::Error;
-use crate::fixes::{Depth, FixBench, expected_trials};
+use crate::fixes::{FixDepth, FixTester, expected_trials};
 use crate::options::Options;
 use crate::results::Results;
-use crate::run::{Progress, load};
+use crate::run::{ProgressReporter, load};
 
 /// The cause of stale reads or failed flows, with fixes. Displays like `edgelag why`.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Diagnosis {
     /// What led to each explained stale read, failed flow, or lost update.
-    pub stories: Vec<Story>,
+    pub stories: Vec<RenderedNarrative>,
     /// The tested fixes: the best one first, then the others that pass.
     pub fixes: Vec<TestedFix>,
     /// All metrics with each fix. The cases are `no change` and the names of the fixes. `None` if
@@ -36,35 +36,38 @@ pub struct Diagnosis {
 /// or the progress callback stops the work.
 pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis, Error> {
     let scenario = load(text, options)?.scenario;
-    let inquiry = Inquiry::record(&scenario, options.scenario_name(), query)?;
-    let explained = inquiry.explain();
+    let explainer = Explainer::record(&scenario, options.scenario_name(), query)?;
+    let explanation = explainer.explain();
 
-    let mut compared = None;
-    if let Some(plan) = explained.fix_plan() {
-        let context = inquiry.trial().context();
-        let progress = Progress::for_trials(options, expected_trials(context.case, &plan) as f64);
-        let bench = FixBench {
+    let mut comparison = None;
+    if let Some(plan) = explanation.fix_plan() {
+        let context = explainer.trial().context();
+        let progress =
+            ProgressReporter::for_trials(options, expected_trials(context.case, &plan) as f64);
+        let tester = FixTester {
             case: context.case,
             single_case: context.single_case,
-            files: &|name| options.file_named(name),
+            files: &|name| options.open_file(name),
             policies: &options.policies,
-            depth: Depth::Run {
+            depth: FixDepth::Full {
                 trials: None,
-                events: inquiry.trial().events,
+                events: explainer.trial().events,
             },
             threads: options.thread_count(),
-            on_progress: &|trials| progress.add(trials),
+            on_progress: &|trials| progress.advance(trials),
         };
-        compared = bench.compare(&plan)?;
+        comparison = tester.compare(&plan)?;
     }
 
-    let (fixes, results) = compared.unzip();
-    let why = explained.why(fixes.as_ref());
+    let (fixes, results) = comparison.unzip();
+    let why = explanation.report(fixes.as_ref());
     Ok(Diagnosis {
-        stories: why.stories().collect(),
-        text: explained.to_text() + &why.fixes_to_text(),
+        stories: why.rendered_narratives().collect(),
+        text: explanation.to_text() + &why.fixes_to_text(),
         json: why.to_json(),
-        fixes: fixes.map(|it| it.tested).unwrap_or_default(),
+        fixes: fixes
+            .map(|comparison| comparison.tested)
+            .unwrap_or_default(),
         results,
     })
 }

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 
 use csv::{ByteRecord, Terminator};
 
-use crate::Problem;
+use crate::InputError;
 
 /// Guesses the delimiter from a header line: a tab, semicolon, or vertical bar, or else a comma.
 pub fn detect_delimiter(header: &[u8]) -> u8 {
@@ -40,14 +40,14 @@ impl FieldSplitter {
     ///
     /// # Errors
     /// A quoted field is not closed.
-    pub fn split(&mut self, line: &[u8]) -> Result<&ByteRecord, Problem> {
+    pub fn split(&mut self, line: &[u8]) -> Result<&ByteRecord, InputError> {
         let input = self.csv.get_mut();
         input.extend(line);
         input.push_back(b'\n');
         let has_record = self
             .csv
             .read_byte_record(&mut self.record)
-            .map_err(|error| Problem::new(error.to_string()))?;
+            .map_err(|error| InputError::new(error.to_string()))?;
 
         // Only an open quote turns the line break into a part of the last field.
         let last_field = self.record.iter().next_back().unwrap_or_default();
@@ -78,7 +78,7 @@ fn new_csv_reader(delimiter: u8) -> csv::Reader<VecDeque<u8>> {
 
 /// Describes a quote that is not closed. `content` is the text of the field, from that quote to the
 /// end of the line.
-fn unclosed_quote(line: &[u8], content: &[u8]) -> Problem {
+fn unclosed_quote(line: &[u8], content: &[u8]) -> InputError {
     // In the line, each quote of the content is written twice.
     let written_length: usize = content
         .iter()
@@ -89,7 +89,7 @@ fn unclosed_quote(line: &[u8], content: &[u8]) -> Problem {
         .chars()
         .count();
 
-    Problem::new(format!(
+    InputError::new(format!(
         "the quote at character {position} is not closed on this line"
     ))
 }

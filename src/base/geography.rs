@@ -1,6 +1,6 @@
 //! Coordinates on the earth, and the network areas of the world.
 
-use super::Problem;
+use super::InputError;
 use super::math::{asin, cos, sin};
 
 /// Mean radius R1 of the WGS 84 ellipsoid, as the IUGG defines it.
@@ -19,14 +19,14 @@ impl Coordinates {
     /// # Errors
     ///
     /// A value is outside its range or not a number.
-    pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, Problem> {
+    pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, InputError> {
         if !(-90.0..=90.0).contains(&latitude_deg) {
             let message = format!("latitude {latitude_deg} is not between -90 and 90 degrees");
-            return Err(Problem::new(message));
+            return Err(InputError::new(message));
         }
         if !(-180.0..=180.0).contains(&longitude_deg) {
             let message = format!("longitude {longitude_deg} is not between -180 and 180 degrees");
-            return Err(Problem::new(message));
+            return Err(InputError::new(message));
         }
 
         Ok(Self {
@@ -57,8 +57,8 @@ pub fn great_circle_km(a: Coordinates, b: Coordinates) -> f64 {
     let cosines = cos(a.latitude_deg.to_radians()) * cos(b.latitude_deg.to_radians());
 
     // Rounding can lift the haversine of antipodes above 1, where the arcsine is undefined.
-    let haversine_of_arc = (north + cosines * east).min(1.0);
-    2.0 * EARTH_RADIUS_KM * asin(haversine_of_arc.sqrt())
+    let arc_haversine = (north + cosines * east).min(1.0);
+    2.0 * EARTH_RADIUS_KM * asin(arc_haversine.sqrt())
 }
 
 /// sin²(θ / 2).
@@ -138,7 +138,7 @@ mod tests {
     /// A quarter and a half of the circumference, π/2 · R and π · R, and one degree, π/180 · R,
     /// with R = 6371.0088; computed by hand.
     #[test]
-    fn arcs_of_known_angles_have_known_lengths() {
+    fn distances_match_known_arcs() {
         assert_distance(at(0.0, 0.0), at(0.0, 90.0), 10_007.557);
         assert_distance(at(0.0, 10.0), at(90.0, -123.0), 10_007.557);
         assert_distance(at(0.0, 179.5), at(0.0, -179.5), 111.195);
@@ -148,7 +148,7 @@ mod tests {
 
     /// Ranges from the definition of latitude and longitude, both ends included.
     #[test]
-    fn coordinates_out_of_range_are_rejected() {
+    fn rejects_out_of_range_coordinates() {
         assert!(Coordinates::new(-90.0, 180.0).is_ok());
 
         let too_far_north = Coordinates::new(90.1, 0.0).unwrap_err();

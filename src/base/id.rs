@@ -68,7 +68,7 @@ index!(
 );
 index!(
     /// A client population of the scenario.
-    PopulationIx(u16)
+    ClientGroupIx(u16)
 );
 index!(
     /// A pool of servers with its queue.

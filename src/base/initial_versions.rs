@@ -19,7 +19,7 @@ pub struct InitialVersions {
 impl InitialVersions {
     /// The version of a key, which is always the same: number 0, with or without a value.
     #[inline]
-    pub fn of(self, key: KeyId) -> Version {
+    pub fn get(self, key: KeyId) -> Version {
         if self.existing == Probability::ONE {
             return Version::present(0);
         }

@@ -19,9 +19,9 @@ const MAX_SLOTS: usize = 1 << 20;
 #[derive(Clone, Debug, Default)]
 pub struct KeyRows {
     /// For each of the first keys, its row, counted from 1.
-    first: Vec<Option<NonZeroU32>>,
+    dense: Vec<Option<NonZeroU32>>,
     /// The same for the later keys that have a row.
-    later: FxHashMap<KeyId, NonZeroU32>,
+    sparse: FxHashMap<KeyId, NonZeroU32>,
     count: usize,
     /// One more than the greatest key.
     end: usize,
@@ -31,51 +31,51 @@ impl KeyRows {
     /// The row of a key, if it has one.
     #[inline]
     pub fn get(&self, key: KeyId) -> Option<usize> {
-        let row = match self.first.get(key.index()) {
+        let row = match self.dense.get(key.index()) {
             Some(&row) => row,
-            None => self.later.get(&key).copied(),
+            None => self.sparse.get(&key).copied(),
         };
         Some(row?.get() as usize - 1)
     }
 
     /// Gives the next row to a key that has none, and returns it.
-    pub fn add(&mut self, key: KeyId) -> usize {
+    pub fn insert(&mut self, key: KeyId) -> usize {
         debug_assert!(self.get(key).is_none());
         let row = NonZeroU32::MIN.saturating_add(self.count as u32);
         self.count += 1;
         self.end = self.end.max(key.index() + 1);
-        self.extend_array();
+        self.grow_dense();
 
-        match self.first.get_mut(key.index()) {
+        match self.dense.get_mut(key.index()) {
             Some(slot) => *slot = Some(row),
-            None => _ = self.later.insert(key, row),
+            None => _ = self.sparse.insert(key, row),
         }
         self.count - 1
     }
 
     /// The keys in ascending order, with their rows.
-    pub fn ascending(&self) -> impl Iterator<Item = (KeyId, usize)> {
-        let mut later: Vec<_> = self.later.iter().map(|(&key, &row)| (key, row)).collect();
-        later.sort_unstable();
+    pub fn iter_sorted(&self) -> impl Iterator<Item = (KeyId, usize)> {
+        let mut sparse: Vec<_> = self.sparse.iter().map(|(&key, &row)| (key, row)).collect();
+        sparse.sort_unstable();
 
-        let first = (0..).map(KeyId).zip(&self.first);
-        first
+        let dense = (0..).map(KeyId).zip(&self.dense);
+        dense
             .filter_map(|(key, &row)| Some((key, row?)))
-            .chain(later)
+            .chain(sparse)
             .map(|(key, row)| (key, row.get() as usize - 1))
     }
 
     /// Makes the array as long as is useful, and as the number of keys justifies.
-    fn extend_array(&mut self) {
-        let justified = self.count.saturating_mul(SLOTS_PER_KEY).min(MAX_SLOTS);
-        let length = justified.min(self.end).next_power_of_two();
-        if length <= self.first.len() {
+    fn grow_dense(&mut self) {
+        let slot_budget = self.count.saturating_mul(SLOTS_PER_KEY).min(MAX_SLOTS);
+        let length = slot_budget.min(self.end).next_power_of_two();
+        if length <= self.dense.len() {
             return;
         }
 
-        self.first.resize(length, None);
-        for (key, row) in self.later.extract_if(|key, _| key.index() < length) {
-            self.first[key] = Some(row);
+        self.dense.resize(length, None);
+        for (key, row) in self.sparse.extract_if(|key, _| key.index() < length) {
+            self.dense[key] = Some(row);
         }
     }
 }
@@ -113,14 +113,14 @@ impl<T> KeyMap<T> {
     pub fn get_or_insert_with(&mut self, key: KeyId, create: impl FnOnce() -> T) -> &mut T {
         let row = self.rows.get(key).unwrap_or_else(|| {
             self.values.push(create());
-            self.rows.add(key)
+            self.rows.insert(key)
         });
         &mut self.values[row]
     }
 
     /// The keys in ascending order, with their values.
-    pub fn ascending(&self) -> impl Iterator<Item = (KeyId, &T)> {
-        let rows = self.rows.ascending();
+    pub fn iter_sorted(&self) -> impl Iterator<Item = (KeyId, &T)> {
+        let rows = self.rows.iter_sorted();
         rows.map(|(key, row)| (key, &self.values[row]))
     }
 }
@@ -136,7 +136,7 @@ mod tests {
 
     /// Compared with a tree, while keys of all magnitudes move from the hash table to the array.
     #[test]
-    fn a_key_map_agrees_with_a_tree() {
+    fn matches_btree_map() {
         let mut map = KeyMap::default();
         let mut expected = BTreeMap::new();
         let mut rng = RngStream::for_trial(5, 0).rng();
@@ -148,10 +148,10 @@ mod tests {
 
             map.get_or_insert_with(key, || step);
             expected.entry(key).or_insert(step);
-            assert!(map.rows.first.len() <= 2 * SLOTS_PER_KEY * expected.len());
+            assert!(map.rows.dense.len() <= 2 * SLOTS_PER_KEY * expected.len());
         }
 
         let in_order = expected.iter().map(|(&key, value)| (key, value));
-        assert!(map.ascending().eq(in_order));
+        assert!(map.iter_sorted().eq(in_order));
     }
 }

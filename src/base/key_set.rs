@@ -18,7 +18,7 @@ pub struct KeySet {
     /// The number of members in the blocks.
     in_blocks: usize,
     /// The members after the last block, in ascending order.
-    scattered: Vec<KeyId>,
+    overflow: Vec<KeyId>,
 }
 
 /// [`KEYS_PER_BLOCK`] successive keys.
@@ -41,7 +41,7 @@ impl KeySet {
 
         let mut blocks = vec![RankBlock::default(); block_count];
         for &key in &members[..in_blocks] {
-            blocks[key.index() / KEYS_PER_BLOCK].members |= bit_of(key);
+            blocks[key.index() / KEYS_PER_BLOCK].members |= bit_mask(key);
         }
         let mut members_before = 0;
         for block in &mut blocks {
@@ -52,13 +52,13 @@ impl KeySet {
         KeySet {
             blocks,
             in_blocks,
-            scattered: members[in_blocks..].to_vec(),
+            overflow: members[in_blocks..].to_vec(),
         }
     }
 
     /// The number of keys in the set.
     pub fn count(&self) -> usize {
-        self.in_blocks + self.scattered.len()
+        self.in_blocks + self.overflow.len()
     }
 
     /// The rank of a key; `None` if the set does not contain it.
@@ -81,30 +81,30 @@ impl KeySet {
     /// The number of smaller keys in the set, whether or not it contains this key.
     #[inline]
     pub fn rank_below(&self, key: KeyId) -> usize {
-        let Some(block) = self.block_of(key) else {
-            return self.in_blocks + self.scattered.partition_point(|&member| member < key);
+        let Some(block) = self.block_for(key) else {
+            return self.in_blocks + self.overflow.partition_point(|&member| member < key);
         };
-        let smaller_in_block = block.members & (bit_of(key) - 1);
+        let smaller_in_block = block.members & (bit_mask(key) - 1);
         block.members_before as usize + smaller_in_block.count_ones() as usize
     }
 
     #[inline]
     fn contains(&self, key: KeyId) -> bool {
-        match self.block_of(key) {
-            Some(block) => block.members & bit_of(key) != 0,
-            None => self.scattered.binary_search(&key).is_ok(),
+        match self.block_for(key) {
+            Some(block) => block.members & bit_mask(key) != 0,
+            None => self.overflow.binary_search(&key).is_ok(),
         }
     }
 
     #[inline]
-    fn block_of(&self, key: KeyId) -> Option<&RankBlock> {
+    fn block_for(&self, key: KeyId) -> Option<&RankBlock> {
         self.blocks.get(key.index() / KEYS_PER_BLOCK)
     }
 }
 
 /// The mask of a key in [`RankBlock::members`].
 #[inline]
-fn bit_of(key: KeyId) -> u64 {
+fn bit_mask(key: KeyId) -> u64 {
     1 << (key.index() % KEYS_PER_BLOCK)
 }
 
@@ -114,10 +114,10 @@ mod tests {
 
     /// The cubes are dense at first, and then too scattered for blocks.
     #[test]
-    fn the_rank_of_a_member_is_its_position() {
+    fn rank_matches_sorted_position() {
         let cubes: Vec<KeyId> = (0..400).map(|root| KeyId(root * root * root)).collect();
         let set = KeySet::new(&cubes);
-        assert!(set.in_blocks > 0 && !set.scattered.is_empty());
+        assert!(set.in_blocks > 0 && !set.overflow.is_empty());
         assert_eq!(set.count(), cubes.len());
 
         for (position, &key) in cubes.iter().enumerate().skip(1) {

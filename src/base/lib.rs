@@ -10,6 +10,7 @@ mod garbage_collection;
 pub mod geography;
 mod id;
 mod initial_versions;
+mod input_error;
 mod key_map;
 mod key_set;
 pub mod limits;
@@ -19,7 +20,6 @@ pub mod nanos;
 pub mod parallel;
 mod parse;
 mod peeked_map;
-mod problem;
 mod quantity;
 mod rng_stream;
 mod source_file;
@@ -29,13 +29,15 @@ pub mod words;
 
 pub use failure::Failure;
 pub use garbage_collection::GarbageCollection;
-pub use id::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, StationIx, Version};
+pub use id::{
+    ClientGroupIx, FlowIx, KeyId, LocationIx, NamespaceIx, ReplicaIx, StationIx, Version,
+};
 pub use initial_versions::InitialVersions;
+pub use input_error::InputError;
 pub use key_map::{KeyMap, KeyRows};
 pub use key_set::KeySet;
 pub use parse::parse_measured_nanos;
 pub use peeked_map::PeekedMap;
-pub use problem::Problem;
 pub use quantity::{
     Bandwidth, Bytes, Multiplier, Probability, Quantity, Rate, RateLimit, RateOrSchedule,
     format_memory,

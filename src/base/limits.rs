@@ -30,11 +30,11 @@ pub const EXTENDS_DEPTH: usize = 16;
 pub const TRIALS: u32 = 100_000;
 
 /// Maximum number of operations for which a trial stands, whether it simulates them or not.
-pub const COUNTED_IN_TRIAL: f64 = 1e15;
+pub const OPERATIONS_PER_TRIAL: f64 = 1e15;
 
 /// Maximum number of operations for which all trials of a case stand. Their counts have 64 bits,
 /// which leaves room for retries.
-pub const COUNTED_IN_CASE: f64 = 1e18;
+pub const OPERATIONS_PER_CASE: f64 = 1e18;
 
 /// Maximum number of locations per case. The simulation stores a delay for each pair.
 pub const LOCATIONS: usize = 2_000;
@@ -69,7 +69,7 @@ pub const RECEIVERS: usize = 200;
 
 /// Maximum number of `[client.NAME]` tables. Streams of changes can add as many
 /// populations again, and all must be numbered by a `u16`, together with those of [`STEPS`].
-pub const POPULATIONS: usize = 20_000;
+pub const CLIENT_GROUPS: usize = 20_000;
 
 /// Maximum number of the `steps` of all clients together.
 pub const STEPS: usize = 2_000;
@@ -82,7 +82,7 @@ pub const ENTRIES: usize = 5_000;
 
 /// Limits the memory of a sweep: all its cases together may have this many TOML values for each
 /// case that `limits.cases` allows.
-pub const VALUES_OF_A_CASE: usize = 1_000;
+pub const VALUES_PER_CASE: usize = 1_000;
 
 /// A limit that replaces [`ENTRIES`] for one list or table of a scenario.
 #[derive(Clone, Copy, Debug)]
@@ -110,7 +110,7 @@ pub const LIST_LIMITS: &[ListLimit] = &[
     ListLimit::new("require", 1_000, "thresholds"),
     ListLimit::new("show", 100, "metrics"),
     ListLimit::new("namespace", NAMESPACES, "namespaces"),
-    ListLimit::new("client", POPULATIONS, "client populations"),
+    ListLimit::new("client", CLIENT_GROUPS, "client populations"),
     ListLimit::new("fault", 1_000, "faults"),
     ListLimit::new("peak", 100, "peaks"),
     ListLimit::new("site", LOCATIONS, "sites"),

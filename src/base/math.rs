@@ -7,7 +7,7 @@ pub use libm::{
 };
 
 /// 10^k; exactly the nearest number for k from −22 to 22.
-pub fn power_of_ten(k: i32) -> f64 {
+pub fn pow10(k: i32) -> f64 {
     let power = pow(10.0, f64::from(k.abs()));
     if k < 0 { 1.0 / power } else { power }
 }
@@ -26,9 +26,9 @@ mod tests {
 
     /// The parser of the standard library rounds correctly.
     #[test]
-    fn powers_of_ten_are_the_nearest_numbers() {
+    fn pow10_is_correctly_rounded() {
         for k in -22..=22 {
-            assert_eq!(power_of_ten(k), format!("1e{k}").parse::<f64>().unwrap());
+            assert_eq!(pow10(k), format!("1e{k}").parse::<f64>().unwrap());
         }
     }
 }

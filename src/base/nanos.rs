@@ -10,8 +10,8 @@ use super::Duration;
 ///
 /// # Errors
 /// Errors of the serializer.
-pub fn serialize<S: Serializer>(span: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
-    span.as_nanos().serialize(serializer)
+pub fn serialize<S: Serializer>(duration: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+    duration.as_nanos().serialize(serializer)
 }
 
 /// Deserializes nanoseconds.

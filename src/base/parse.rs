@@ -13,7 +13,8 @@ use serde::de::{Deserialize, Deserializer, Error, Visitor};
 
 use super::math::normalize_zero;
 use super::{
-    Bandwidth, Bytes, Duration, Multiplier, Probability, Problem, Rate, RateLimit, RateOrSchedule,
+    Bandwidth, Bytes, Duration, InputError, Multiplier, Probability, Rate, RateLimit,
+    RateOrSchedule,
 };
 
 /// A quantity that is written as text with a unit.
@@ -25,11 +26,11 @@ trait Parse: Sized {
     /// A regular expression for the JSON Schema.
     const PATTERN: &str;
 
-    fn parse(text: &str) -> Result<Self, Problem>;
+    fn parse(text: &str) -> Result<Self, InputError>;
 
     /// Converts a TOML number, which has no unit. `written` is the number as messages show it.
-    fn from_number(_number: f64, written: &str) -> Result<Self, Problem> {
-        Err(missing_unit::<Self>(written))
+    fn from_number(_number: f64, literal: &str) -> Result<Self, InputError> {
+        Err(missing_unit::<Self>(literal))
     }
 
     fn schema() -> Schema {
@@ -46,10 +47,10 @@ impl Parse for Duration {
     const USUAL_UNIT: &str = "s";
     const PATTERN: &str = r"^\s*([0-9.]+\s*[a-zµ]+\s*)+$";
 
-    fn parse(text: &str) -> Result<Duration, Problem> {
+    fn parse(text: &str) -> Result<Duration, InputError> {
         let text = text.trim();
         if text.starts_with('-') {
-            return Err(Problem::new(format!("`{text}` is negative")));
+            return Err(InputError::new(format!("`{text}` is negative")));
         }
 
         // humantime would read `5M` as five months, which is hardly ever what the user means.
@@ -61,21 +62,23 @@ impl Parse for Duration {
             } else {
                 format!("use {}", Duration::EXPECTED)
             };
-            return Err(Problem::new(format!("`{text}` is ambiguous")).help(help));
+            return Err(InputError::new(format!("`{text}` is ambiguous")).help(help));
         }
 
         let Some(duration) = parse_duration(text) else {
             if text.parse::<f64>().is_ok() {
                 return Err(missing_unit::<Duration>(text));
             }
-            return Err(Problem::new(format!("`{text}` is not a time with a unit"))
-                .help("use a value such as \"250ms\", \"60s\" or \"1h30m\""));
+            return Err(
+                InputError::new(format!("`{text}` is not a time with a unit"))
+                    .help("use a value such as \"250ms\", \"60s\" or \"1h30m\""),
+            );
         };
 
         let nanos = duration.as_nanos();
         if nanos > u128::from(Duration::MAX.as_nanos()) {
             let message = format!("`{text}` exceeds the maximum simulated time of 146 years");
-            return Err(Problem::new(message));
+            return Err(InputError::new(message));
         }
         Ok(Duration::from_nanos(nanos as u64))
     }
@@ -131,7 +134,7 @@ impl Parse for Rate {
     const USUAL_UNIT: &str = "/s";
     const PATTERN: &str = r"^\s*[0-9._eE+-]+\s*[kM]?\s*(rps|qps|/\s*[0-9.]*\s*(s|sec|second|min|minute|h|hour|d|day|week|month))\s*$";
 
-    fn parse(text: &str) -> Result<Rate, Problem> {
+    fn parse(text: &str) -> Result<Rate, InputError> {
         Ok(RateLimit::parse(text)?.rate)
     }
 }
@@ -141,13 +144,13 @@ impl Parse for RateOrSchedule {
     const USUAL_UNIT: &str = Rate::USUAL_UNIT;
     const PATTERN: &str = r"^\s*every\s";
 
-    fn parse(text: &str) -> Result<RateOrSchedule, Problem> {
+    fn parse(text: &str) -> Result<RateOrSchedule, InputError> {
         let Some(interval) = text.trim_start().strip_prefix("every ") else {
             return Rate::parse(text).map(RateOrSchedule::Rate);
         };
         match Duration::parse(interval) {
             Ok(interval) if interval > Duration::ZERO => Ok(RateOrSchedule::Every(interval)),
-            _ => Err(Problem::new("a schedule needs an interval above zero")
+            _ => Err(InputError::new("a schedule needs an interval above zero")
                 .help("write it with a unit: \"every 30s\"")),
         }
     }
@@ -166,7 +169,7 @@ impl Parse for RateLimit {
     const USUAL_UNIT: &str = Rate::USUAL_UNIT;
     const PATTERN: &str = Rate::PATTERN;
 
-    fn parse(text: &str) -> Result<RateLimit, Problem> {
+    fn parse(text: &str) -> Result<RateLimit, InputError> {
         let per_second = ["rps", "qps"].map(|unit| text.trim_end().strip_suffix(unit));
         let (events, seconds) = match (text.split_once('/'), per_second) {
             (Some((events, period)), _) => (events, parse_period_seconds(period.trim())?),
@@ -181,7 +184,7 @@ impl Parse for RateLimit {
 }
 
 /// Parses the part of a rate before the slash: `400`, `40k` or `0.5M`.
-fn parse_event_count(text: &str) -> Result<f64, Problem> {
+fn parse_event_count(text: &str) -> Result<f64, InputError> {
     if let Some(thousands) = text.strip_suffix('k') {
         Ok(parse_number(thousands)? * 1e3)
     } else if let Some(millions) = text.strip_suffix('M') {
@@ -192,7 +195,7 @@ fn parse_event_count(text: &str) -> Result<f64, Problem> {
 }
 
 /// Parses the part of a rate after the slash: `s`, or with a count, `5min`.
-fn parse_period_seconds(text: &str) -> Result<f64, Problem> {
+fn parse_period_seconds(text: &str) -> Result<f64, InputError> {
     let unit_start = text.find(char::is_alphabetic).unwrap_or(text.len());
     let (count, unit) = text.split_at(unit_start);
 
@@ -209,8 +212,8 @@ fn parse_period_seconds(text: &str) -> Result<f64, Problem> {
         "week" => 7.0 * 86_400.0,
         "month" => Rate::SECONDS_PER_MONTH,
         _ => {
-            let problem = Problem::new(format!("`{unit}` is not a rate unit"));
-            return Err(problem.help("use /s, /min, /h, /day, /week or /month"));
+            let error = InputError::new(format!("`{unit}` is not a rate unit"));
+            return Err(error.help("use /s, /min, /h, /day, /week or /month"));
         }
     };
 
@@ -222,18 +225,18 @@ impl Parse for Probability {
     const USUAL_UNIT: &str = "";
     const PATTERN: &str = r"^\s*[0-9.eE+-]+\s*%\s*$";
 
-    fn parse(text: &str) -> Result<Probability, Problem> {
+    fn parse(text: &str) -> Result<Probability, InputError> {
         let Some(percent) = text.trim().strip_suffix('%') else {
-            return Err(Problem::new(format!("`{text}` is not a share"))
+            return Err(InputError::new(format!("`{text}` is not a share"))
                 .help("use a number from 0 to 1, or a percentage such as \"5%\""));
         };
         Probability::from_number(parse_number(percent)? / 100.0, text)
     }
 
-    fn from_number(number: f64, written: &str) -> Result<Probability, Problem> {
+    fn from_number(number: f64, literal: &str) -> Result<Probability, InputError> {
         Probability::new(number).ok_or_else(|| {
-            Problem::new(format!(
-                "`{written}` is not between 0 and 1 (or 0% and 100%)"
+            InputError::new(format!(
+                "`{literal}` is not between 0 and 1 (or 0% and 100%)"
             ))
         })
     }
@@ -254,7 +257,7 @@ impl Parse for Bytes {
     const USUAL_UNIT: &str = "B";
     const PATTERN: &str = r"^\s*[0-9.]+\s*(B|kB|KB|MB|GB|KiB|MiB|GiB)\s*$";
 
-    fn parse(text: &str) -> Result<Bytes, Problem> {
+    fn parse(text: &str) -> Result<Bytes, InputError> {
         const EXABYTE: f64 = 1e18;
 
         let text = text.trim();
@@ -272,14 +275,16 @@ impl Parse for Bytes {
             "MiB" => 1024.0 * 1024.0,
             "GiB" => 1024.0 * 1024.0 * 1024.0,
             _ => {
-                let problem = Problem::new(format!("`{unit}` is not a size unit"));
-                return Err(problem.help("use B, kB, MB, GB, KiB, MiB or GiB"));
+                let error = InputError::new(format!("`{unit}` is not a size unit"));
+                return Err(error.help("use B, kB, MB, GB, KiB, MiB or GiB"));
             }
         };
 
         let bytes = parse_number(number)? * bytes_per_unit;
         if !(0.0..=EXABYTE).contains(&bytes) {
-            return Err(Problem::new(format!("`{text}` must be between 0 and 1 EB")));
+            return Err(InputError::new(format!(
+                "`{text}` must be between 0 and 1 EB"
+            )));
         }
         Ok(Bytes::new(bytes.round() as u64))
     }
@@ -290,13 +295,13 @@ impl Parse for Bandwidth {
     const USUAL_UNIT: &str = "Mbit/s";
     const PATTERN: &str = r"^\s*[0-9.]+\s*((|k|M|G|T)bit|B|kB|KB|MB|GB|KiB|MiB|GiB)/s\s*$";
 
-    fn parse(text: &str) -> Result<Bandwidth, Problem> {
+    fn parse(text: &str) -> Result<Bandwidth, InputError> {
         let Some(amount) = text.trim().strip_suffix("/s") else {
             if text.parse::<f64>().is_ok() {
                 return Err(missing_unit::<Bandwidth>(text));
             }
-            let problem = Problem::new(format!("`{text}` is not a bandwidth"));
-            return Err(problem.help(format!("use {}", Bandwidth::EXPECTED)));
+            let error = InputError::new(format!("`{text}` is not a bandwidth"));
+            return Err(error.help(format!("use {}", Bandwidth::EXPECTED)));
         };
 
         let bits = if let Some(bits) = amount.strip_suffix("bit") {
@@ -304,7 +309,7 @@ impl Parse for Bandwidth {
         } else {
             // The help for a size would suggest no bandwidth.
             let help = format!("use {}", Bandwidth::EXPECTED);
-            let bytes = Bytes::parse(amount).map_err(|problem| problem.help(help))?;
+            let bytes = Bytes::parse(amount).map_err(|error| error.help(help))?;
             bytes.as_u64() as f64 * 8.0
         };
         Bandwidth::bits_per_second(bits).ok_or_else(|| negative_or_infinite(text))
@@ -312,7 +317,7 @@ impl Parse for Bandwidth {
 }
 
 /// Parses the part of a bandwidth before `bit`: a number with an optional decimal prefix.
-fn parse_bit_count(text: &str) -> Result<f64, Problem> {
+fn parse_bit_count(text: &str) -> Result<f64, InputError> {
     for (prefix, factor) in [('k', 1e3), ('M', 1e6), ('G', 1e9), ('T', 1e12)] {
         if let Some(number) = text.strip_suffix(prefix) {
             return Ok(parse_number(number)? * factor);
@@ -326,39 +331,39 @@ impl Parse for Multiplier {
     const USUAL_UNIT: &str = "x";
     const PATTERN: &str = r"^\s*[0-9._eE+-]+\s*x\s*$";
 
-    fn parse(text: &str) -> Result<Multiplier, Problem> {
+    fn parse(text: &str) -> Result<Multiplier, InputError> {
         let Some(number) = text.trim().strip_suffix('x') else {
             return Err(missing_unit::<Multiplier>(text));
         };
         Multiplier::new(parse_number(number)?)
-            .ok_or_else(|| Problem::new(format!("`{text}` must be greater than 0")))
+            .ok_or_else(|| InputError::new(format!("`{text}` must be greater than 0")))
     }
 }
 
 /// Parses a finite number, in which `_` may group the digits.
-fn parse_number(text: &str) -> Result<f64, Problem> {
+fn parse_number(text: &str) -> Result<f64, InputError> {
     let text = text.trim();
     if text.contains(',') {
-        let problem = Problem::new(format!("`{text}` contains a comma"));
-        return Err(problem.help("use a point for decimals, and `_` to group digits"));
+        let error = InputError::new(format!("`{text}` contains a comma"));
+        return Err(error.help("use a point for decimals, and `_` to group digits"));
     }
 
     match text.replace('_', "").parse::<f64>() {
         Ok(number) if number.is_finite() => Ok(normalize_zero(number)),
-        _ => Err(Problem::new(format!("`{text}` is not a finite number"))),
+        _ => Err(InputError::new(format!("`{text}` is not a finite number"))),
     }
 }
 
-fn negative_or_infinite(text: &str) -> Problem {
-    Problem::new(format!("`{text}` must be finite and non-negative"))
+fn negative_or_infinite(text: &str) -> InputError {
+    InputError::new(format!("`{text}` must be finite and non-negative"))
 }
 
 /// The problem of a text without a known unit. It suggests the usual unit if that makes it valid.
-fn missing_unit<T: Parse>(text: &str) -> Problem {
+fn missing_unit<T: Parse>(text: &str) -> InputError {
     let with_unit = format!("{}{}", text.trim(), T::USUAL_UNIT);
     if T::parse(&with_unit).is_ok() {
         let help = format!("use \"{with_unit}\", or {}", T::EXPECTED);
-        return Problem::new(format!("`{text}` has no unit")).help(help);
+        return InputError::new(format!("`{text}` has no unit")).help(help);
     }
 
     let message = match text.parse::<f64>() {
@@ -366,7 +371,7 @@ fn missing_unit<T: Parse>(text: &str) -> Problem {
         Ok(_) => format!("`{text}` is out of range and has no unit"),
         Err(_) => format!("`{text}` has an unknown unit"),
     };
-    Problem::new(message).help(format!("use {}", T::EXPECTED))
+    InputError::new(message).help(format!("use {}", T::EXPECTED))
 }
 
 /// Accepts numbers as well as text, so that a number without a unit gets a helpful message instead
@@ -446,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn quantities_are_parsed_with_their_units() {
+    fn parses_quantities_with_units() {
         assert_eq!(nanos("1h30m"), 5_400_000_000_000);
         assert_eq!(nanos("0.2ms"), 200_000);
         assert_eq!(nanos("29.583333333333332ms"), 29_583_333);
@@ -472,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn ambiguous_and_invalid_quantities_are_rejected() {
+    fn rejects_ambiguous_and_invalid_quantities() {
         assert_rejected::<Duration>(&["5M", "-3s", "60", "1000000y", "0,5s", ""]);
         assert_rejected::<Duration>(&["0.3333333333s 1h"]);
         assert_rejected::<Rate>(&["-1/s", "inf/s", "NaN/s", "400", "3/fortnight", "0,5/s"]);
@@ -485,7 +490,7 @@ mod tests {
 
     /// Parses all that the help for a rejected text has in quotes. Returns how much that was.
     fn check_suggestions<T: Parse>(text: &str) -> usize {
-        let help = T::parse(text).err().and_then(|problem| problem.help);
+        let help = T::parse(text).err().and_then(|error| error.help);
         let help = help.unwrap_or_default();
 
         let suggestions = help.split('"').skip(1).step_by(2);
@@ -520,8 +525,8 @@ mod tests {
     }
 
     #[test]
-    fn a_bandwidth_has_at_most_one_prefix() {
-        let problem = Bandwidth::parse("1kkbit/s").unwrap_err();
-        assert_eq!(problem.message, "`1k` is not a finite number");
+    fn rejects_repeated_bandwidth_prefix() {
+        let error = Bandwidth::parse("1kkbit/s").unwrap_err();
+        assert_eq!(error.message, "`1k` is not a finite number");
     }
 }

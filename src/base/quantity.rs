@@ -103,8 +103,8 @@ impl Probability {
     pub const ONE: Probability = Probability(1.0);
 
     /// `None` if the value is outside 0 to 1, or NaN.
-    pub fn new(share: f64) -> Option<Probability> {
-        (0.0..=1.0).contains(&share).then_some(Probability(share))
+    pub fn new(value: f64) -> Option<Probability> {
+        (0.0..=1.0).contains(&value).then_some(Probability(value))
     }
 
     /// The value from 0 to 1, not in percent.

@@ -13,7 +13,7 @@ use rand::rand_core::utils;
 pub struct Rng(u64);
 
 /// The difference between successive states: 2⁶⁴ divided by the golden ratio.
-const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
+const GOLDEN_GAMMA: u64 = 0x9E37_79B9_7F4A_7C15;
 
 impl TryRng for Rng {
     type Error = Infallible;
@@ -25,7 +25,7 @@ impl TryRng for Rng {
 
     #[inline]
     fn try_next_u64(&mut self) -> Result<u64, Infallible> {
-        self.0 = self.0.wrapping_add(STEP);
+        self.0 = self.0.wrapping_add(GOLDEN_GAMMA);
         Ok(mix(self.0))
     }
 
@@ -48,7 +48,9 @@ impl RngStream {
     /// sequence number.
     #[must_use]
     pub const fn substream(self, label: u64) -> RngStream {
-        RngStream(mix(self.0 ^ label.wrapping_add(1).wrapping_mul(STEP)))
+        RngStream(mix(
+            self.0 ^ label.wrapping_add(1).wrapping_mul(GOLDEN_GAMMA)
+        ))
     }
 
     /// The child of this node that is labeled by a name. Unlike an index, a name stays the same
@@ -96,7 +98,7 @@ mod tests {
     /// The first numbers for the seed 1234567, as other implementations of SplitMix64 return them
     /// (Rosetta Code, Pseudo-random numbers/Splitmix64).
     #[test]
-    fn the_generator_is_splitmix64() {
+    fn matches_splitmix64_reference() {
         let mut rng = Rng(1_234_567);
         let numbers = [
             6_457_827_717_110_365_317,
@@ -109,12 +111,12 @@ mod tests {
     /// Fixed on 2026-12-20: an unintended change of the generator or of seeding would change every
     /// result.
     #[test]
-    fn draws_of_a_fixed_seed_do_not_change() {
+    fn fixed_seed_draws_are_stable() {
         let mut rng = RngStream::for_trial(7, 0)
             .named("reader")
             .substream(3)
             .rng();
-        let drawn: Vec<u32> = (0..4).map(|_| rng.random_range(0..1000)).collect();
-        assert_eq!(drawn, [162, 918, 828, 854]);
+        let draws: Vec<u32> = (0..4).map(|_| rng.random_range(0..1000)).collect();
+        assert_eq!(draws, [162, 918, 828, 854]);
     }
 }

@@ -66,31 +66,31 @@ impl Time {
 
     /// The number of the period that contains this instant, if time is divided into periods of the
     /// length `every`. Period 0 begins at [`Time::ZERO`].
-    pub const fn period(self, every: Duration) -> i64 {
-        self.signed_nanos().div_euclid(every.signed_nanos())
+    pub const fn period(self, interval: Duration) -> i64 {
+        self.signed_nanos().div_euclid(interval.signed_nanos())
     }
 
     /// The first [period](Time::period) that begins at or after this instant.
-    pub fn next_period(self, every: Duration) -> NextPeriod {
-        let current = self.period(every);
-        let elapsed = self.signed_nanos().rem_euclid(every.signed_nanos());
+    pub fn next_period(self, interval: Duration) -> NextPeriod {
+        let current = self.period(interval);
+        let elapsed = self.signed_nanos().rem_euclid(interval.signed_nanos());
 
         if elapsed == 0 {
             NextPeriod {
                 number: current,
-                begins_in: Duration::ZERO,
+                starts_in: Duration::ZERO,
             }
         } else {
             NextPeriod {
                 number: current + 1,
-                begins_in: every - Duration(elapsed.cast_unsigned()),
+                starts_in: interval - Duration(elapsed.cast_unsigned()),
             }
         }
     }
 
     /// The beginning of a [period](Time::period).
-    pub const fn from_period(period: i64, every: Duration) -> Time {
-        let since_zero = period.saturating_mul(every.signed_nanos());
+    pub const fn from_period(period: i64, interval: Duration) -> Time {
+        let since_zero = period.saturating_mul(interval.signed_nanos());
         Time(Time::ZERO.0.wrapping_add_signed(since_zero))
     }
 
@@ -101,16 +101,16 @@ impl Time {
 
     /// The instant `span` before `self`, at least [`Time::MIN`].
     #[must_use]
-    pub const fn earlier_by(self, span: Duration) -> Time {
-        Time(self.0.saturating_sub(span.0))
+    pub const fn earlier_by(self, duration: Duration) -> Time {
+        Time(self.0.saturating_sub(duration.0))
     }
 }
 
 impl Add<Duration> for Time {
     type Output = Time;
 
-    fn add(self, span: Duration) -> Time {
-        Time(self.0.saturating_add(span.0))
+    fn add(self, duration: Duration) -> Time {
+        Time(self.0.saturating_add(duration.0))
     }
 }
 
@@ -120,7 +120,7 @@ pub struct NextPeriod {
     /// Its number, as [`Time::period`] counts.
     pub number: i64,
     /// The time until it begins; zero if it begins at this instant.
-    pub begins_in: Duration,
+    pub starts_in: Duration,
 }
 
 /// A length of simulated time in nanoseconds, at most [`Duration::MAX`].

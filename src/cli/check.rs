@@ -2,33 +2,33 @@
 
 use std::cmp::Ordering;
 
-use edgelag_model::case::{Case, Population, Rounds};
-use edgelag_report::{exact_time, sample_in_words, with_separators};
+use edgelag_model::case::{Case, ClientGroup, Rounds};
+use edgelag_report::{describe_sample, exact_time, with_separators};
 use edgelag_scenario::text::escape;
 
 use crate::args::CheckArgs;
 use crate::failure::CliError;
 use crate::output::{pluralize, print, print_scenario};
-use crate::source::{Loaded, Request};
+use crate::source::{LoadRequest, LoadedScenario};
 
 /// Loads the cases that `run` would simulate, and prints their size.
 pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
-    let request = Request::new(&args.cases)?;
+    let request = LoadRequest::new(&args.cases)?;
     if args.resolved {
         // The values come first, because they help to understand an error.
-        print_scenario(&request.resolved()?)?;
+        print_scenario(&request.annotated_toml()?)?;
         return request.load().map(drop);
     }
 
-    let Loaded { name, scenario, .. } = request.load()?.with_remaining_warnings();
+    let LoadedScenario { name, scenario, .. } = request.load()?.with_remaining_warnings();
 
     let mut lines = vec![format!("{name}: valid")];
     if !scenario.title.is_empty() {
         lines.push(scenario.title.clone());
     }
-    lines.push(size_of_run(&scenario.cases));
-    lines.push(planned_work(&scenario.cases));
-    lines.extend(size_of_sample(&scenario.cases));
+    lines.push(describe_run(&scenario.cases));
+    lines.push(describe_work(&scenario.cases));
+    lines.extend(describe_sampling(&scenario.cases));
     if let Some(search) = &scenario.search {
         let setting = escape(&search.setting);
         lines.push(format!(
@@ -49,26 +49,27 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
     print(&format!("{}\n", lines.join("\n")))
 }
 
-fn size_of_run(cases: &[Case]) -> String {
+fn describe_run(cases: &[Case]) -> String {
     format!(
         "seed {} · {} · {} · {} operations/s in total",
         format_range(cases.iter().map(|case| case.seed), |seed| seed.to_string()),
         pluralize(cases.len(), "case"),
-        count_locations(cases),
+        format_location_count(cases),
         format_range(cases.iter().map(operations_per_second), with_separators),
     )
 }
 
 /// The trials of a case and their work. A run ends between its pilot and its last round.
-fn planned_work(cases: &[Case]) -> String {
+fn describe_work(cases: &[Case]) -> String {
     let rounds = || {
         cases
             .iter()
-            .flat_map(|it| [it.rounds.pilot(), it.rounds.last()])
+            .flat_map(|case| [case.rounds.pilot(), case.rounds.last()])
     };
     let operations = |trials: fn(Rounds) -> u32| {
-        let of_case = |case: &Case| case.simulated_operations() * f64::from(trials(case.rounds));
-        round_to_four_digits(cases.iter().map(of_case).sum()).ceil()
+        let case_operations =
+            |case: &Case| case.simulated_operations() * f64::from(trials(case.rounds));
+        round_to_four_digits(cases.iter().map(case_operations).sum()).ceil()
     };
     let totals = [operations(Rounds::pilot), operations(Rounds::last)];
     let durations = cases.iter().map(|case| case.duration.as_secs_f64());
@@ -86,17 +87,17 @@ fn planned_work(cases: &[Case]) -> String {
     )
 }
 
-fn size_of_sample(cases: &[Case]) -> Option<String> {
-    let sample = sample_in_words(&Vec::from_iter(cases))?;
+fn describe_sampling(cases: &[Case]) -> Option<String> {
+    let sample = describe_sample(&Vec::from_iter(cases))?;
     Some(format!("each trial simulates a weighted sample: {sample}"))
 }
 
 /// The rate of all clients at all locations, rounded to four digits.
 fn operations_per_second(case: &Case) -> f64 {
     let rate: f64 = case
-        .populations
+        .client_groups
         .iter()
-        .map(Population::operations_per_second)
+        .map(ClientGroup::operations_per_second)
         .sum();
     round_to_four_digits(rate)
 }
@@ -115,13 +116,13 @@ fn format_range<T: PartialOrd + Copy>(
     values.dedup();
     match values[..] {
         [] => String::new(),
-        [only] => format(only),
-        [least, .., most] => format!("{} to {}", format(least), format(most)),
+        [value] => format(value),
+        [min, .., max] => format!("{} to {}", format(min), format(max)),
     }
 }
 
 /// The number of locations of cases: `5 locations`, or `3 to 8 locations`.
-fn count_locations(cases: &[Case]) -> String {
+fn format_location_count(cases: &[Case]) -> String {
     let count = format_range(
         cases.iter().map(|case| case.locations.len() as f64),
         with_separators,

@@ -7,12 +7,12 @@ use edgelag_scenario::text::is_hidden;
 
 /// Escapes hidden characters in text for a terminal.
 pub(super) fn escape_hidden(text: &str) -> Cow<'_, str> {
-    escaped(text, |c| c.escape_unicode().to_string())
+    escape_with(text, |c| c.escape_unicode().to_string())
 }
 
 /// Escapes hidden characters in JSON, which has escapes of 16 bits.
 pub(super) fn escape_json(text: &str) -> Cow<'_, str> {
-    escaped(text, json_escape)
+    escape_with(text, json_escape)
 }
 
 fn json_escape(c: char) -> String {
@@ -23,7 +23,7 @@ fn json_escape(c: char) -> String {
     escape
 }
 
-fn escaped(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
+fn escape_with(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
     if !text.contains(needs_escape) {
         return Cow::Borrowed(text);
     }
@@ -50,7 +50,7 @@ mod tests {
 
     /// U+202E reverses the direction of writing, and U+E0041 is invisible.
     #[test]
-    fn hidden_characters_become_visible() {
+    fn escapes_hidden_characters() {
         assert_eq!(
             escape_hidden("a\u{1b}[2J\u{202e}b\n"),
             "a\\u{1b}[2J\\u{202e}b\n"

@@ -4,15 +4,15 @@ use std::io;
 use std::num::NonZero;
 
 use edgelag_base::parallel::Pool;
-use edgelag_experiment::Plan;
+use edgelag_experiment::TrialPlan;
 use edgelag_scenario::Scenario;
 
 use crate::args::ExecutionArgs;
 use crate::failure::CliError;
 
 /// All cases with the requested execution.
-pub fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> Plan<'a> {
-    Plan {
+pub fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> TrialPlan<'a> {
+    TrialPlan {
         cases: &scenario.cases,
         execution: args.execution.unwrap_or_default(),
     }
@@ -27,7 +27,10 @@ pub fn threads(args: &ExecutionArgs) -> usize {
 ///
 /// # Errors
 /// The OS fails to start the threads.
-pub fn on_threads<R: Send>(threads: usize, work: impl FnOnce() -> R + Send) -> Result<R, CliError> {
+pub fn with_thread_pool<R: Send>(
+    threads: usize,
+    work: impl FnOnce() -> R + Send,
+) -> Result<R, CliError> {
     Ok(thread_pool(threads)?.install(work))
 }
 

@@ -10,13 +10,13 @@ const RESERVED_NAMES: [&str; 2] = [LOCALHOST, "fake-host"];
 
 /// The names under which a server may be reached.
 #[derive(Clone, Debug, Args)]
-pub struct Hosts {
+pub struct AllowedHosts {
     /// Accept requests for this hostname, in addition to localhost and IP addresses; repeatable
     #[arg(long, value_name = "NAME")]
     allow_host: Vec<String>,
 }
 
-impl Hosts {
+impl AllowedHosts {
     /// Checks a request by its headers. Links on other sites may lead to an address that `is_page`.
     ///
     /// # Errors
@@ -29,16 +29,16 @@ impl Hosts {
     ) -> Result<(), String> {
         let request = RequestHeaders::read(header);
 
-        let name = without_port(&request.host);
-        if !is_plain_address(name) && !self.allows_name(name) {
+        let name = strip_port(&request.host);
+        if !is_canonical_ip(name) && !self.allows_name(name) {
             return Err(format!(
                 "Unknown host; to allow it, start edgelag with --allow-host {}",
                 name.escape_default()
             ));
         }
 
-        let follows_link = is_page && request.opens_document();
-        if request.has_foreign_origin() || (request.is_from_other_site() && !follows_link) {
+        let follows_link = is_page && request.is_navigation();
+        if request.is_cross_origin() || (request.is_cross_site() && !follows_link) {
             return Err("Cross-site requests are not allowed".to_owned());
         }
         Ok(())
@@ -73,7 +73,7 @@ impl RequestHeaders {
         }
     }
 
-    fn has_foreign_origin(&self) -> bool {
+    fn is_cross_origin(&self) -> bool {
         let Some(origin) = &self.origin else {
             return false;
         };
@@ -84,19 +84,19 @@ impl RequestHeaders {
     }
 
     /// The site `none` means that the user has typed the address or opened a bookmark.
-    fn is_from_other_site(&self) -> bool {
+    fn is_cross_site(&self) -> bool {
         !matches!(
             self.fetch_site.as_deref(),
             None | Some("same-origin" | "none")
         )
     }
 
-    fn opens_document(&self) -> bool {
+    fn is_navigation(&self) -> bool {
         self.fetch_destination.as_deref() == Some("document")
     }
 }
 
-fn without_port(host: &str) -> &str {
+fn strip_port(host: &str) -> &str {
     match host.rsplit_once(':') {
         // The last colon of `[::1]` belongs to the address.
         Some((name, port)) if !port.contains(']') => name,
@@ -106,7 +106,7 @@ fn without_port(host: &str) -> &str {
 
 /// Whether a name is an IP address in its usual form. Browsers do not say where a request comes
 /// from if it is for another spelling of this machine's address, such as `0.0.0.0`.
-fn is_plain_address(name: &str) -> bool {
+fn is_canonical_ip(name: &str) -> bool {
     let Ok(address) = name.trim_matches(['[', ']']).parse::<IpAddr>() else {
         return false;
     };

@@ -2,7 +2,7 @@
 //! folder and set exit codes.
 //!
 //! [`args`] defines the command line. `new`, `check`, `run`, `why`, `report`, `history`
-//! and `list` are the commands. They share [`source`], which loads scenarios, [`folder`], which
+//! and `list` are the commands. They share [`source`], which loads scenarios, [`results_dir`], which
 //! writes results, [`output`] and [`signals`].
 
 pub mod args;
@@ -10,7 +10,6 @@ mod check;
 mod escape;
 pub mod execution;
 pub mod failure;
-pub mod folder;
 pub mod history;
 mod hosts;
 pub mod input;
@@ -19,6 +18,7 @@ mod new;
 pub mod output;
 pub mod progress;
 mod report;
+pub mod results_dir;
 mod run;
 pub mod signals;
 pub mod source;
@@ -29,18 +29,18 @@ mod why;
 
 use std::process::ExitCode;
 
-pub use args::time;
-pub use args::{Command, ScenarioArgs};
+pub use args::parse_duration;
+pub use args::{CoreCommand, ScenarioArgs};
 pub use edgelag_memory::allocated;
-pub use execution::{cores, on_threads};
+pub use execution::{cores, with_thread_pool};
 pub use failure::CliError;
-pub use hosts::Hosts;
+pub use hosts::AllowedHosts;
 pub use output::print_bytes;
 pub use run::JournalHeader;
 pub use signals::handle_limits;
 pub use terminal::write_message;
 
-impl Command {
+impl CoreCommand {
     /// Runs the command and returns its exit code.
     ///
     /// # Errors
@@ -48,14 +48,14 @@ impl Command {
     pub fn run(&self) -> Result<ExitCode, CliError> {
         let succeeded = |()| ExitCode::SUCCESS;
         match self {
-            Command::New(args) => new::new(args).map(succeeded),
-            Command::Check(args) => check::check(args).map(succeeded),
-            Command::Run(args) => run::run(args),
-            Command::Worker(args) => run::worker::worker(args),
-            Command::Why(args) => why::why(args),
-            Command::Report(args) => report::report(args),
-            Command::History(command) => history::history(command).map(succeeded),
-            Command::List(command) => list::list(command).map(succeeded),
+            CoreCommand::New(args) => new::new(args).map(succeeded),
+            CoreCommand::Check(args) => check::check(args).map(succeeded),
+            CoreCommand::Run(args) => run::run(args),
+            CoreCommand::Worker(args) => run::worker::worker(args),
+            CoreCommand::Why(args) => why::why(args),
+            CoreCommand::Report(args) => report::report(args),
+            CoreCommand::History(command) => history::history(command).map(succeeded),
+            CoreCommand::List(command) => list::list(command).map(succeeded),
         }
     }
 }

@@ -6,8 +6,8 @@ use edgelag_scenario::{Preset, starter_scenario};
 
 use crate::args::NewArgs;
 use crate::failure::CliError;
-use crate::folder::{ForeignFiles, OutputFile};
 use crate::output::{display_path, print_message, print_scenario};
+use crate::results_dir::{ForeignFiles, OutputFile};
 use crate::source::find_preset;
 
 pub(super) fn new(args: &NewArgs) -> Result<(), CliError> {
@@ -42,7 +42,7 @@ fn find_system(name: &str) -> Result<&'static Preset, CliError> {
 fn add_schema(scenario: &Path) -> Result<(), CliError> {
     let path = scenario.with_file_name("scenario.schema.json");
     if path.symlink_metadata().is_err() {
-        OutputFile::claim(&path, ForeignFiles::Refuse)?.write(edgelag_scenario::SCHEMA)?;
+        OutputFile::claim(&path, ForeignFiles::Reject)?.write(edgelag_scenario::SCHEMA)?;
         print_message(&format!(
             "created {}, the JSON Schema for editor support",
             display_path(&path)

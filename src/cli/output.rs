@@ -67,11 +67,11 @@ pub fn print_json(text: &str) -> Result<(), CliError> {
 /// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
 pub fn print_bytes(bytes: &[u8]) -> Result<(), CliError> {
     let mut out = anstream::stdout();
-    printed(out.write_all(bytes).and_then(|()| out.flush()))
+    ignore_broken_pipe(out.write_all(bytes).and_then(|()| out.flush()))
 }
 
 /// The result of writing to standard output. A closed pipe is not an error; a full disk is.
-pub(super) fn printed(result: std::io::Result<()>) -> Result<(), CliError> {
+pub(super) fn ignore_broken_pipe(result: std::io::Result<()>) -> Result<(), CliError> {
     match result {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
             Err(CliError::io("writing to standard output", &error))

@@ -14,19 +14,19 @@ use std::time::{Duration, Instant};
 use console::Term;
 use indicatif::{HumanDuration, ProgressBar, ProgressState, ProgressStyle};
 
-use edgelag_experiment::{CaseTrials, Plan, TrialId};
+use edgelag_experiment::{CaseTrials, TrialId, TrialPlan};
 use edgelag_report::live_metrics;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 
 use crate::output::print_message;
 
 /// Steps of the bar.
-const STEPS: f64 = 1_000.0;
+const BAR_STEPS: f64 = 1_000.0;
 const LOG_INTERVAL: Duration = Duration::from_mins(1);
 /// Shorter runs show only their results.
 const DRAW_INTERVAL: Duration = Duration::from_millis(400);
 /// Lines of the screen reserved for the progress bar, the command line and spacing.
-const OTHER_LINES: usize = 4;
+const RESERVED_ROWS: usize = 4;
 /// More cases would not fit on the screen, and their trials are better left on the disk.
 const MAX_LIVE_CASES: usize = 20;
 
@@ -35,14 +35,14 @@ const MAX_LIVE_CASES: usize = 20;
 pub enum ProgressDisplay {
     /// A bar on a terminal outside CI, otherwise lines.
     Bar,
-    Nothing,
+    Hidden,
 }
 
 impl ProgressDisplay {
     /// What the flags `--quiet` and `--no-progress` ask for.
     pub(crate) fn from_flags(quiet: bool, no_progress: bool) -> ProgressDisplay {
         if quiet || no_progress {
-            ProgressDisplay::Nothing
+            ProgressDisplay::Hidden
         } else {
             ProgressDisplay::Bar
         }
@@ -62,7 +62,7 @@ struct State {
     trials: f64,
     /// The number of finished trials, with fractions.
     finished: f64,
-    last_line: Instant,
+    last_logged_at: Instant,
 }
 
 impl Progress {
@@ -74,11 +74,11 @@ impl Progress {
         let mut bar = ProgressBar::hidden();
         let mut log_interval = None;
         if display == ProgressDisplay::Bar && can_draw {
-            bar = ProgressBar::new(STEPS as u64)
+            bar = ProgressBar::new(BAR_STEPS as u64)
                 .with_style(bar_style())
                 .with_message(format!("{trials} trials"));
         } else if display == ProgressDisplay::Bar {
-            log_interval = Some(requested_log_interval().unwrap_or(LOG_INTERVAL));
+            log_interval = Some(log_interval_from_env().unwrap_or(LOG_INTERVAL));
         }
 
         Progress {
@@ -87,13 +87,13 @@ impl Progress {
             state: Mutex::new(State {
                 trials: trials as f64,
                 finished: 0.0,
-                last_line: Instant::now(),
+                last_logged_at: Instant::now(),
             }),
         }
     }
 
     /// Starts again at 0, for a round of this many trials.
-    pub(crate) fn begin_round(&self, trials: usize) {
+    pub(crate) fn start_round(&self, trials: usize) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.trials = trials as f64;
         state.finished = 0.0;
@@ -102,17 +102,17 @@ impl Progress {
     }
 
     /// Adds a completed fraction of a trial.
-    pub fn add(&self, fraction: f64) {
+    pub fn advance(&self, fraction: f64) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.finished += fraction;
-        let share = (state.finished / state.trials).min(1.0);
-        self.bar.set_position((share * STEPS) as u64);
+        let round_fraction = (state.finished / state.trials).min(1.0);
+        self.bar.set_position((round_fraction * BAR_STEPS) as u64);
 
         if let Some(interval) = self.log_interval
-            && state.last_line.elapsed() >= interval
+            && state.last_logged_at.elapsed() >= interval
         {
-            state.last_line = Instant::now();
-            let percent = share * 100.0;
+            state.last_logged_at = Instant::now();
+            let percent = round_fraction * 100.0;
             print_message(&format!(
                 "progress: {percent:.0}% of {} trials",
                 state.trials
@@ -140,7 +140,7 @@ fn bar_style() -> ProgressStyle {
 }
 
 /// The Python module draws its own bar from frequent lines.
-fn requested_log_interval() -> Option<Duration> {
+fn log_interval_from_env() -> Option<Duration> {
     let milliseconds = std::env::var("EDGELAG_PROGRESS_MS").ok()?.parse().ok()?;
     Some(Duration::from_millis(milliseconds))
 }
@@ -154,12 +154,12 @@ pub(crate) struct LiveTable<'a> {
 struct LiveState<'a> {
     /// The trials that this process has finished.
     cases: Vec<CaseTrials<'a>>,
-    last_drawn: Instant,
+    last_drawn_at: Instant,
 }
 
 impl<'a> LiveTable<'a> {
     /// An empty table; `None` if there is no bar, or if there are too many cases.
-    pub(crate) fn new(progress: &'a Progress, plan: &Plan<'a>) -> Option<LiveTable<'a>> {
+    pub(crate) fn new(progress: &'a Progress, plan: &TrialPlan<'a>) -> Option<LiveTable<'a>> {
         if progress.bar.is_hidden() || plan.cases.len() > MAX_LIVE_CASES {
             return None;
         }
@@ -169,25 +169,27 @@ impl<'a> LiveTable<'a> {
             bar: &progress.bar,
             state: Mutex::new(LiveState {
                 cases: cases.collect(),
-                last_drawn: Instant::now(),
+                last_drawn_at: Instant::now(),
             }),
         })
     }
 
     /// Adds a finished trial, and draws the table unless it has just been drawn.
-    pub(crate) fn add(&self, id: TrialId, observations: Observations) {
+    pub(crate) fn record(&self, id: TrialId, result: TrialResult) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        state.cases[id.case].add(id.trial, observations);
+        state.cases[id.case].insert(id.trial, result);
 
         let has_intervals = state.cases.iter().any(|case| case.trials.len() > 1);
-        if !has_intervals || state.last_drawn.elapsed() < DRAW_INTERVAL {
+        if !has_intervals || state.last_drawn_at.elapsed() < DRAW_INTERVAL {
             return;
         }
 
         let (screen_lines, _) = Term::stderr().size();
-        let lines = usize::from(screen_lines).saturating_sub(OTHER_LINES).max(1);
+        let lines = usize::from(screen_lines)
+            .saturating_sub(RESERVED_ROWS)
+            .max(1);
         self.bar
             .set_prefix(format!("{}\n", live_metrics(&state.cases, lines)));
-        state.last_drawn = Instant::now();
+        state.last_drawn_at = Instant::now();
     }
 }

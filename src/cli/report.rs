@@ -8,10 +8,10 @@ use edgelag_report::{Checksums, PAGE, PageContent, ResultFile, manifest_json};
 
 use crate::args::{OutputArgs, ReportArgs};
 use crate::failure::CliError;
-use crate::folder::{
-    Directory, ForeignFiles, MANIFEST, ManifestFile, ResultsFolder, not_results_folder,
-};
 use crate::output::{display_path, print};
+use crate::results_dir::{
+    Directory, ForeignFiles, MANIFEST, ManifestFile, ResultsDir, not_results_dir,
+};
 use crate::run::merge::{has_saved_trials, merge};
 
 /// The help if the argument is no results folder.
@@ -20,16 +20,16 @@ const HELP: &str = "use a folder written by `edgelag run`, by default in results
 /// Writes the results of saved trials, or the page of finished results.
 pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
     match &args.folders[..] {
-        [folder] if !has_saved_trials(folder) => {
-            recreate_page(folder, &args.results)?;
+        [dir] if !has_saved_trials(dir) => {
+            rebuild_page(dir, &args.results)?;
             Ok(ExitCode::SUCCESS)
         }
-        folders => merge(folders, &args.results),
+        dirs => merge(dirs, &args.results),
     }
 }
 
 /// Recreates the report page of a results folder from `run.json`.
-fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
+fn rebuild_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     // Check before the folder is locked; read again afterward, when no other run can replace the
     // manifest.
     read_manifest(&open(path)?)?;
@@ -42,10 +42,10 @@ fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     }
 
     let foreign_files = ForeignFiles::from_force(args.force);
-    let mut folder = ResultsFolder::open(path, foreign_files, |name| name == PAGE)?;
-    let manifest = read_manifest(folder.directory())?;
-    let files = [create_page(folder.directory(), &manifest.bytes)?];
-    folder.put(&files, |_| false, &with_checksums(manifest, &files))?;
+    let mut dir = ResultsDir::open(path, foreign_files, |name| name == PAGE)?;
+    let manifest = read_manifest(dir.directory())?;
+    let files = [render_page(dir.directory(), &manifest.bytes)?];
+    dir.put(&files, |_| false, &with_checksums(manifest, &files))?;
 
     if args.quiet {
         return Ok(());
@@ -56,15 +56,15 @@ fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
 fn open(path: &Path) -> Result<Directory, CliError> {
     Directory::open(path).map_err(|error| match error.kind() {
         ErrorKind::NotFound | ErrorKind::NotADirectory => {
-            not_results_folder(path, "it is not a folder", HELP)
+            not_results_dir(path, "it is not a folder", HELP)
         }
         _ => CliError::io(format!("opening {}", display_path(path)), &error),
     })
 }
 
 /// Creates the page of a manifest in this folder.
-pub(super) fn create_page(directory: &Directory, manifest: &[u8]) -> Result<ResultFile, CliError> {
-    let content = PageContent::read(manifest).map_err(|error| {
+pub(super) fn render_page(directory: &Directory, manifest: &[u8]) -> Result<ResultFile, CliError> {
+    let content = PageContent::parse(manifest).map_err(|error| {
         CliError::user(format!("in {}: {error}", display_path(directory.path())))
     })?;
     Ok((PAGE.to_owned(), content.to_html()))
@@ -72,10 +72,11 @@ pub(super) fn create_page(directory: &Directory, manifest: &[u8]) -> Result<Resu
 
 fn read_manifest(directory: &Directory) -> Result<ManifestFile, CliError> {
     let path = directory.path();
-    let manifest = ManifestFile::read(directory).map_err(|error| error.for_user(path, HELP))?;
+    let manifest =
+        ManifestFile::read(directory).map_err(|error| error.into_cli_error(path, HELP))?;
     if !manifest.json["files"].is_array() {
         let reason = format!("{MANIFEST}: the list of files is missing");
-        return Err(not_results_folder(path, reason, HELP));
+        return Err(not_results_dir(path, reason, HELP));
     }
     Ok(manifest)
 }
@@ -83,10 +84,10 @@ fn read_manifest(directory: &Directory) -> Result<ManifestFile, CliError> {
 /// The text of a manifest with the checksums of new files. One that already has them keeps its
 /// bytes.
 fn with_checksums(mut manifest: ManifestFile, files: &[ResultFile]) -> Vec<u8> {
-    let earlier = Checksums::from_manifest(&manifest.json);
-    let mut checksums = earlier.clone();
+    let old_checksums = Checksums::from_manifest(&manifest.json);
+    let mut checksums = old_checksums.clone();
     checksums.add(files);
-    if checksums == earlier {
+    if checksums == old_checksums {
         return manifest.bytes;
     }
 

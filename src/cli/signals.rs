@@ -37,12 +37,12 @@ const CTRL_C: u8 = 2;
 /// Stands for no signal.
 const NO_SIGNAL: usize = 0;
 /// The number of the last deferred signal, or [`NO_SIGNAL`].
-static RECEIVED: LazyLock<Arc<AtomicUsize>> = LazyLock::new(Arc::default);
+static LAST_SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(Arc::default);
 
 /// A Ctrl-C this long after the first one is not its copy: the user does not want to wait.
-const SAME_REQUEST_WITHIN: Duration = Duration::from_secs(2);
+const DEBOUNCE_WINDOW: Duration = Duration::from_secs(2);
 /// How often a waiting thread looks for a signal, or for the end of the parent process.
-const WATCH_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Makes exceeded file-size and memory limits end with an error message instead of a silent abort.
 ///
@@ -66,14 +66,14 @@ pub fn handle_limits() -> io::Result<()> {
 ///
 /// # Errors
 /// The OS fails to start a thread.
-pub fn end_with_parent() -> io::Result<()> {
+pub fn exit_with_parent() -> io::Result<()> {
     #[cfg(unix)]
     if let Ok(text) = std::env::var("EDGELAG_PARENT_PID")
         && let Ok(id @ 1..) = text.parse()
         && let Some(caller) = rustix::process::Pid::from_raw(id)
     {
         thread::Builder::new().spawn(move || {
-            wait_for_end_of(caller);
+            wait_for_exit(caller);
             signal_hook::low_level::raise(signal::SIGTERM)
         })?;
     }
@@ -81,20 +81,20 @@ pub fn end_with_parent() -> io::Result<()> {
 }
 
 #[cfg(unix)]
-fn wait_for_end_of(caller: rustix::process::Pid) {
+fn wait_for_exit(caller: rustix::process::Pid) {
     use rustix::io::Errno;
     use rustix::process::{getppid, test_kill_process};
 
     // A process that has ended is a zombie until its own parent waits for it.
     let id = caller.as_raw_nonzero();
     let is_zombie = || process_status(id, "State").is_some_and(|state| state.starts_with('Z'));
-    let has_ended = || test_kill_process(caller) == Err(Errno::SRCH) || is_zombie();
+    let has_exited = || test_kill_process(caller) == Err(Errno::SRCH) || is_zombie();
 
     // A new parent shows the end on all systems, but only if it comes after this line. The parent
     // need not be the caller, which may have started this program through a script.
     let parent = getppid();
-    while getppid() == parent && !has_ended() {
-        thread::sleep(WATCH_INTERVAL);
+    while getppid() == parent && !has_exited() {
+        thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -126,7 +126,7 @@ pub(crate) fn defer() -> io::Result<()> {
 
 /// The exit code after a deferred signal: 128 plus its number. `None` if none has arrived.
 pub fn signal_exit_code() -> Option<u8> {
-    match RECEIVED.load(Ordering::Relaxed) {
+    match LAST_SIGNAL.load(Ordering::Relaxed) {
         NO_SIGNAL => None,
         signal => Some(EXIT_CODE_BASE + signal as u8),
     }
@@ -135,7 +135,7 @@ pub fn signal_exit_code() -> Option<u8> {
 #[cfg(windows)]
 fn install_handlers() -> io::Result<()> {
     ctrlc::set_handler(|| {
-        RECEIVED.store(CTRL_C.into(), Ordering::Relaxed);
+        LAST_SIGNAL.store(CTRL_C.into(), Ordering::Relaxed);
         exit_on_repeated_ctrl_c();
     })
     .map_err(io::Error::other)
@@ -153,7 +153,7 @@ fn install_handlers() -> io::Result<()> {
         }
     }
     for signal in signals {
-        flag::register_usize(signal, Arc::clone(&RECEIVED), signal as usize)?;
+        flag::register_usize(signal, Arc::clone(&LAST_SIGNAL), signal as usize)?;
     }
 
     // Without this thread, a command still stops at the first request. If threads are unavailable,
@@ -187,15 +187,15 @@ fn is_ignored(signal: std::ffi::c_int) -> bool {
 fn exit_on_repeated_ctrl_c() {
     static FIRST: OnceLock<Instant> = OnceLock::new();
 
-    if FIRST.get_or_init(Instant::now).elapsed() > SAME_REQUEST_WITHIN {
+    if FIRST.get_or_init(Instant::now).elapsed() > DEBOUNCE_WINDOW {
         std::process::exit((EXIT_CODE_BASE + CTRL_C).into());
     }
 }
 
 /// A writer that fails after a deferred signal, for output that is not worth waiting for.
-pub(crate) struct UntilSignal<W>(pub(crate) W);
+pub(crate) struct InterruptibleWriter<W>(pub(crate) W);
 
-impl<W: Write> Write for UntilSignal<W> {
+impl<W: Write> Write for InterruptibleWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if signal_exit_code().is_some() {
             // After `ErrorKind::Interrupted`, callers would try again.
@@ -252,28 +252,28 @@ impl Signals {
         work: impl FnOnce() -> R,
         before_exit: impl FnOnce() + Send,
     ) -> Result<R, CliError> {
-        let (working, watched) = mpsc::channel();
+        let (done_tx, done_rx) = mpsc::channel();
 
         // The scope waits for the watcher, so the program never ends after this function returns.
         thread::scope(|scope| {
             thread::Builder::new()
-                .spawn_scoped(scope, move || self.watch(&watched, before_exit))
+                .spawn_scoped(scope, move || self.watch(&done_rx, before_exit))
                 .map_err(|error| CliError::io("starting threads", &error))?;
             let result = work();
-            drop(working);
+            drop(done_tx);
             Ok(result)
         })
     }
 
     /// Ends the program if a signal arrives before the sender of `watched` is dropped.
-    fn watch(&self, watched: &Receiver<()>, before_exit: impl FnOnce()) {
+    fn watch(&self, done_rx: &Receiver<()>, before_exit: impl FnOnce()) {
         loop {
-            let has_ended = watched.recv_timeout(WATCH_INTERVAL) != Err(RecvTimeoutError::Timeout);
+            let is_done = done_rx.recv_timeout(POLL_INTERVAL) != Err(RecvTimeoutError::Timeout);
             if let Some(code) = self.exit_code() {
                 before_exit();
                 std::process::exit(code.into());
             }
-            if has_ended {
+            if is_done {
                 return;
             }
         }

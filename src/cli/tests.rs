@@ -11,9 +11,9 @@ use tempfile::TempDir;
 
 use edgelag_report::PAGE;
 
-use crate::args::Command;
+use crate::args::CoreCommand;
 use crate::failure::CliError;
-use crate::folder::{DiskFailure, FaultInjector, JOURNAL, Step};
+use crate::results_dir::{DiskFailure, FaultInjector, JOURNAL, Step};
 
 const SCENARIO: &str = r#"trials = 2
 duration = "1s"
@@ -39,21 +39,21 @@ const VARIANTS: &str = "[variant.a]\n[variant.b]\nnamespace.kv.keys.count = 2\n"
 const ERRORS: [Errno; 3] = [Errno::NOSPC, Errno::IO, Errno::DQUOT];
 
 /// The content of each file, by name.
-type FolderContents = BTreeMap<String, Vec<u8>>;
+type DirContents = BTreeMap<String, Vec<u8>>;
 
 #[derive(Parser)]
 struct Args {
     #[command(subcommand)]
-    command: Command,
+    command: CoreCommand,
 }
 
 /// A temporary folder with scenarios, shards, and the results in `out`.
-struct TestFolder {
+struct TestDir {
     root: TempDir,
 }
 
-impl TestFolder {
-    fn new() -> TestFolder {
+impl TestDir {
+    fn new() -> TestDir {
         let root = TempDir::new().unwrap();
         for (name, text) in [
             ("run.toml", SCENARIO.to_owned()),
@@ -64,9 +64,9 @@ impl TestFolder {
             fs::write(root.path().join(name), text).unwrap();
         }
 
-        let folder = TestFolder { root };
-        fs::create_dir(folder.out()).unwrap();
-        folder
+        let dir = TestDir { root };
+        fs::create_dir(dir.out()).unwrap();
+        dir
     }
 
     fn out(&self) -> PathBuf {
@@ -81,8 +81,8 @@ impl TestFolder {
     }
 
     /// All result files, without the saved trials.
-    fn results(&self) -> FolderContents {
-        let mut files = FolderContents::new();
+    fn results(&self) -> DirContents {
+        let mut files = DirContents::new();
         for entry in fs::read_dir(self.out()).unwrap() {
             let entry = entry.unwrap();
             let name = entry.file_name().into_string().unwrap();
@@ -94,7 +94,7 @@ impl TestFolder {
     }
 
     /// Leaves these files in `out`, and no others.
-    fn restore(&self, files: &FolderContents) {
+    fn restore(&self, files: &DirContents) {
         fs::remove_dir_all(self.out()).unwrap();
         fs::create_dir(self.out()).unwrap();
         for (name, bytes) in files {
@@ -106,42 +106,42 @@ impl TestFolder {
 /// Repeats a command, each time with the next step failing, until no step fails. Each time, the
 /// folder must hold either all old results, which the commands `before` write, or all new ones.
 #[track_caller]
-fn assert_atomic(before: &[&str], command: &str) {
+fn assert_atomic(setup: &[&str], command: &str) {
     // Another test may have left its disk in this thread.
     FaultInjector::install(None);
-    let folder = TestFolder::new();
-    for command in before {
-        folder.run(command).unwrap();
+    let dir = TestDir::new();
+    for command in setup {
+        dir.run(command).unwrap();
     }
-    let mut old = folder.results();
+    let mut old = dir.results();
     // `report` must have something to change.
     old.remove(PAGE);
 
-    folder.restore(&old);
-    folder.run(command).unwrap();
-    let new = folder.results();
+    dir.restore(&old);
+    dir.run(command).unwrap();
+    let new = dir.results();
     assert!(old != new, "{command} changes nothing");
 
     for step in 0.. {
-        folder.restore(&old);
+        dir.restore(&old);
         let error = ERRORS[step % ERRORS.len()];
         let disk = FaultInjector::install(Some(DiskFailure {
             step,
             error,
             writes_half: step % 2 == 0,
         }));
-        let result = folder.run(command);
+        let result = dir.run(command);
 
         let steps = disk.steps();
         let Some(failed_step) = steps.get(step) else {
             result.unwrap();
-            assert_has_every_kind(&steps, command);
+            assert_covers_step_kinds(&steps, command);
             return;
         };
 
         let context = format!("{command}, step {step}: {failed_step:?}");
-        assert_reports(result, error, &context);
-        let remaining = folder.results();
+        assert_io_error(result, error, &context);
+        let remaining = dir.results();
         assert!(
             remaining == old || remaining == new,
             "{context}: neither the old results nor the new ones: {:?}",
@@ -152,7 +152,7 @@ fn assert_atomic(before: &[&str], command: &str) {
 
 /// A command that bypassed the simulated disk would pass the test without any failure.
 #[track_caller]
-fn assert_has_every_kind(steps: &[Step], command: &str) {
+fn assert_covers_step_kinds(steps: &[Step], command: &str) {
     for kind in [Step::Open, Step::Write, Step::Sync, Step::Rename] {
         assert!(
             steps.contains(&kind),
@@ -163,7 +163,7 @@ fn assert_has_every_kind(steps: &[Step], command: &str) {
 
 /// The command must end with an I/O error that gives the reason of the system.
 #[track_caller]
-fn assert_reports(result: Result<(), CliError>, error: Errno, context: &str) {
+fn assert_io_error(result: Result<(), CliError>, error: Errno, context: &str) {
     let message = match result {
         Err(CliError::Io(message)) => message,
         other => panic!("{context}: {other:?}"),
@@ -179,7 +179,7 @@ const RUN: &str = "run @/run.toml -q -o @/out --threads 1";
 
 #[test]
 #[ignore = "slow"]
-fn commands_replace_all_results_or_none() {
+fn run_and_why_are_atomic() {
     for command in [
         &format!("{RUN} --seed 5"),
         "run @/variants.toml -q -o @/out --threads 1",
@@ -194,22 +194,22 @@ fn commands_replace_all_results_or_none() {
 
 #[test]
 #[ignore = "slow"]
-fn merged_shards_replace_all_results_or_none() {
-    let before = [
+fn shard_merge_is_atomic() {
+    let setup = [
         RUN,
         "run @/sweep.toml -q --shard 1/2 -o @/shards/1 --threads 1",
         "run @/sweep.toml -q --shard 2/2 -o @/shards/2 --threads 1",
     ];
-    assert_atomic(&before, "report @/shards -q -o @/out");
+    assert_atomic(&setup, "report @/shards -q -o @/out");
 }
 
 #[test]
-fn report_replaces_all_results_or_none() {
+fn report_is_atomic() {
     assert_atomic(&[RUN], "report @/out");
 }
 
 #[test]
-fn export_replaces_all_results_or_none() {
+fn export_is_atomic() {
     let export = "history export @/run.toml --out @/out/history.csv";
     assert_atomic(&[export], &format!("{export} --seed 5 --force"));
 }

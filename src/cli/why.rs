@@ -4,12 +4,12 @@ mod destination;
 
 use std::process::ExitCode;
 
-use edgelag_api::fixes::{Depth, FixBench, expected_trials};
+use edgelag_api::fixes::{FixDepth, FixTester, expected_trials};
 use edgelag_api::{Edits, Error, WhyQuery};
-use edgelag_explain::{Explained, FixComparison, FixPlan, Inquiry, RecordedTrial};
+use edgelag_explain::{Explainer, ExplainerOutput, FixComparison, FixPlan, RecordedTrial};
 use edgelag_model::replication::CustomPolicies;
 
-use crate::args::{Format, WhyArgs};
+use crate::args::{WhyArgs, WhyFormat};
 use crate::execution::cores;
 use crate::failure::CliError;
 use crate::output::{
@@ -17,7 +17,7 @@ use crate::output::{
 };
 use crate::progress::Progress;
 use crate::signals::Signals;
-use crate::source::{Subject, check_traces};
+use crate::source::{InputScenario, check_traces};
 use destination::Destination;
 
 /// Explains a stale read or a failed flow of one trial, and tests fixes.
@@ -32,31 +32,31 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     if args.source.is_dir() && edits.trials != Some(0) {
         edits.trials = None;
     }
-    let subject = Subject::read(&args.source, &edits)?;
-    let scenario = &subject.loaded.scenario;
+    let input = InputScenario::read(&args.source, &edits)?;
+    let scenario = &input.loaded.scenario;
 
     let query = query(args);
-    let inquiry = Inquiry::record(scenario, &subject.loaded.name, &query)?;
+    let explainer = Explainer::record(scenario, &input.loaded.name, &query)?;
     check_traces(scenario)?;
     if edits.to_edits() == Edits::default() {
-        warn_if_trial_differs(&subject, inquiry.trial());
+        warn_if_trial_differs(&input, explainer.trial());
     }
 
-    let explained = inquiry.explain();
-    let Some(plan) = explained.fix_plan() else {
-        print_story(&explained, args)?;
-        print_fixes(&explained, None, "", args)?;
+    let explanation = explainer.explain();
+    let Some(plan) = explanation.fix_plan() else {
+        print_narrative(&explanation, args)?;
+        print_fixes(&explanation, None, "", args)?;
         return Ok(ExitCode::SUCCESS);
     };
 
-    let mut destination = Destination::open(args, &subject)?;
+    let mut destination = Destination::open(args, &input)?;
     let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
-    if let Err(error) = print_story(&explained, args) {
+    if let Err(error) = print_narrative(&explanation, args) {
         destination.abandon();
         return Err(error);
     }
 
-    let fixes = match test_fixes(&plan, inquiry.trial(), &subject, args, &signals) {
+    let fixes = match test_fixes(&plan, explainer.trial(), &input, args, &signals) {
         Ok(fixes) => fixes,
         Err(Error::Stopped) => {
             destination.abandon();
@@ -71,19 +71,19 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         }
     };
 
-    let file_count = destination.write(&explained.why(fixes.as_ref()), &subject, args)?;
+    let file_count = destination.write(&explanation.report(fixes.as_ref()), &input, args)?;
     let footer = format!(
         "\n{} written to {}\n",
         pluralize(file_count, "file"),
         display_path(destination.path())
     );
-    print_fixes(&explained, fixes.as_ref(), &footer, args)?;
+    print_fixes(&explanation, fixes.as_ref(), &footer, args)?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn warn_if_trial_differs(subject: &Subject, trial: &RecordedTrial) {
-    if let Some(run) = &subject.earlier_run
-        && run.contradicts(&trial.case.label, trial.fingerprint)
+fn warn_if_trial_differs(input: &InputScenario, trial: &RecordedTrial) {
+    if let Some(run) = &input.previous_run
+        && run.has_fingerprint_mismatch(&trial.case.label, trial.fingerprint)
     {
         print_message(
             "warning: the repeated trial differs from the one in the results folder; the \
@@ -93,25 +93,25 @@ fn warn_if_trial_differs(subject: &Subject, trial: &RecordedTrial) {
 }
 
 /// Prints the story right away, because testing the fixes takes much longer.
-fn print_story(explained: &Explained, args: &WhyArgs) -> Result<(), CliError> {
-    if args.format == Format::Human && !args.quiet {
-        print_results(&explained.to_text())?;
+fn print_narrative(explanation: &ExplainerOutput, args: &WhyArgs) -> Result<(), CliError> {
+    if args.format == WhyFormat::Human && !args.quiet {
+        print_results(&explanation.to_text())?;
     }
     Ok(())
 }
 
 /// Prints the fixes and the `footer`, or else everything as JSON.
 fn print_fixes(
-    explained: &Explained,
+    explanation: &ExplainerOutput,
     fixes: Option<&FixComparison>,
     footer: &str,
     args: &WhyArgs,
 ) -> Result<(), CliError> {
-    let why = explained.why(fixes);
+    let why = explanation.report(fixes);
     match args.format {
-        Format::Json => print_json(&why.to_json()),
-        Format::Human if args.quiet => Ok(()),
-        Format::Human => print_document(&(why.fixes_to_text() + footer)),
+        WhyFormat::Json => print_json(&why.to_json()),
+        WhyFormat::Human if args.quiet => Ok(()),
+        WhyFormat::Human => print_document(&(why.fixes_to_text() + footer)),
     }
 }
 
@@ -133,29 +133,29 @@ fn query(args: &WhyArgs) -> WhyQuery {
 fn test_fixes(
     plan: &FixPlan,
     trial: &RecordedTrial,
-    subject: &Subject,
+    input: &InputScenario,
     args: &WhyArgs,
     signals: &Signals,
 ) -> Result<Option<FixComparison>, Error> {
     let progress = Progress::new(expected_trials(trial.case, plan), args.progress_display());
-    let position = trial.position;
-    let bench = FixBench {
+    let position = trial.case_index;
+    let tester = FixTester {
         case: trial.case,
         single_case: trial.context().single_case,
-        files: &|name| subject.open_file(position, name),
+        files: &|name| input.open_file(position, name),
         policies: &CustomPolicies::new(),
-        depth: Depth::Run {
+        depth: FixDepth::Full {
             trials: args.edits().trials,
             events: trial.events,
         },
         threads: args.threads.map_or_else(cores, usize::from),
         on_progress: &|trials| {
-            progress.add(trials);
+            progress.advance(trials);
             signals.exit_code().is_none()
         },
     };
 
-    let compared = bench.compare(plan);
+    let comparison = tester.compare(plan);
     progress.finish();
-    Ok(compared?.map(|(fixes, _)| fixes))
+    Ok(comparison?.map(|(fixes, _)| fixes))
 }

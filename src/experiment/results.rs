@@ -12,15 +12,15 @@ use crate::curves::{Curves, reported_curves};
 use crate::decision::assessment::Assessment;
 use crate::decision::candidate::CaseResults;
 use crate::decision::checks::Check;
-use crate::decision::compare::{Comparison, Side, compare_sides};
+use crate::decision::compare::{Comparison, ComparisonSide, compare_sides};
 use crate::decision::conclusion::Decision;
-use crate::faults::Faults;
+use crate::faults::NamespaceFaults;
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::trials::CaseTrials;
 
 /// The results of a run.
 #[derive(Debug, Default)]
-pub struct Results {
+pub struct ExperimentResults {
     /// The finished trials of each case.
     pub case_runs: Vec<CaseRun>,
     /// The estimates.
@@ -28,7 +28,7 @@ pub struct Results {
     /// The curves, by case and namespace.
     pub curves: Vec<Curves>,
     /// The faults, by case and namespace.
-    pub faults: Vec<Faults>,
+    pub faults: Vec<NamespaceFaults>,
     /// How each case does against its thresholds, in the order of `case_runs`.
     pub assessments: Vec<Assessment>,
 }
@@ -59,25 +59,25 @@ impl CaseRun {
     }
 
     /// Summarizes the trials of a case.
-    pub(crate) fn new(outcome: &CaseTrials) -> CaseRun {
+    pub(crate) fn new(trials: &CaseTrials) -> CaseRun {
         CaseRun {
-            label: outcome.case.label.clone(),
-            execution: outcome.execution,
-            trials: outcome.trials.len() as u32,
-            fingerprint: outcome.fingerprint(),
+            label: trials.case.label.clone(),
+            execution: trials.execution,
+            trials: trials.trials.len() as u32,
+            fingerprint: trials.fingerprint(),
         }
     }
 }
 
-impl Results {
+impl ExperimentResults {
     /// Computes the results of all cases.
-    pub fn new(outcomes: &[CaseTrials]) -> Results {
-        let failure_metrics = FailureMetrics::new(outcomes);
-        let cases = parallel::map(outcomes, |outcome| {
-            Results::from_case(outcome, &failure_metrics)
+    pub fn new(case_trials: &[CaseTrials]) -> ExperimentResults {
+        let failure_metrics = FailureMetrics::new(case_trials);
+        let cases = parallel::map(case_trials, |trials| {
+            ExperimentResults::from_case(trials, &failure_metrics)
         });
 
-        let mut results = Results::default();
+        let mut results = ExperimentResults::default();
         for case in cases {
             results.append(case);
         }
@@ -86,18 +86,18 @@ impl Results {
 
     /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report
     /// the same metrics.
-    pub fn from_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Results {
-        let case_summary = CaseSummary::new(outcome, failure_metrics);
-        let assessment = Assessment::new(outcome, &case_summary);
+    pub fn from_case(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> ExperimentResults {
+        let case_summary = CaseSummary::new(trials, failure_metrics);
+        let assessment = Assessment::new(trials, &case_summary);
 
         // The summary omits single rows for an unknown or ever-growing queue, but no curve is
         // valid.
-        let has_no_curves =
-            outcome.unknown_queue().is_some() || case_summary.is_invalid(MetricKey::READ_P99);
-        let emptied = has_no_curves.then(|| outcome.emptied());
-        let known = emptied.as_ref().unwrap_or(outcome);
-        let mut curves = reported_curves(known);
-        if emptied.is_some() {
+        let curves_are_invalid =
+            trials.unmodeled_queue().is_some() || case_summary.is_invalid(MetricKey::READ_P99);
+        let empty_trials = curves_are_invalid.then(|| trials.emptied());
+        let reported_trials = empty_trials.as_ref().unwrap_or(trials);
+        let mut curves = reported_curves(reported_trials);
+        if empty_trials.is_some() {
             // Rates over time would be zeros.
             for curves in &mut curves {
                 curves.timeline.clear();
@@ -107,11 +107,11 @@ impl Results {
         let mut summary = Summary::default();
         summary.push(case_summary);
 
-        Results {
-            case_runs: vec![CaseRun::new(outcome)],
+        ExperimentResults {
+            case_runs: vec![CaseRun::new(trials)],
             summary,
             curves,
-            faults: Faults::new(known),
+            faults: NamespaceFaults::new(reported_trials),
             assessments: vec![assessment],
         }
     }
@@ -127,12 +127,12 @@ impl Results {
     }
 
     /// Adds the results of further cases.
-    pub fn append(&mut self, more: Results) {
-        self.case_runs.extend(more.case_runs);
-        self.summary.append(more.summary);
-        self.curves.extend(more.curves);
-        self.faults.extend(more.faults);
-        self.assessments.extend(more.assessments);
+    pub fn append(&mut self, other: ExperimentResults) {
+        self.case_runs.extend(other.case_runs);
+        self.summary.append(other.summary);
+        self.curves.extend(other.curves);
+        self.faults.extend(other.faults);
+        self.assessments.extend(other.assessments);
     }
 
     /// Each run with its case, in one pass over the cases of the scenario that was run.
@@ -152,7 +152,7 @@ impl Results {
     pub fn compare(&self, cases: &[Case]) -> Comparison {
         let mut sides = Vec::new();
         for (run, case) in self.runs_with_cases(cases) {
-            sides.push(Side {
+            sides.push(ComparisonSide {
                 case,
                 fingerprint: run.fingerprint,
             });

@@ -5,7 +5,7 @@ use edgelag_model::station::{StationOwner, StationSpec};
 
 /// How files write all namespaces, all locations, or the whole run. No name in a scenario can be
 /// this.
-const STAR: &str = "*";
+const WILDCARD: &str = "*";
 
 /// In the column `namespace`, files write this before the name of a client whose flows a row
 /// describes, as in the path of its table.
@@ -59,8 +59,8 @@ impl Scope {
     /// A station at its location. The namespace is that of its replicas, `NAME.cache.edge` or
     /// `NAME.cache.upper` for a cache tier, and all namespaces if they share the station.
     pub fn from_station(case: &Case, station: &StationSpec) -> Scope {
-        let subject = match station.owner {
-            StationOwner::Site => Scope::ALL,
+        let scope = match station.owner {
+            StationOwner::Location => Scope::ALL,
             StationOwner::Namespace(namespace, role) => {
                 let name = &case.namespaces[namespace].name;
                 match role.tier() {
@@ -69,7 +69,7 @@ impl Scope {
                 }
             }
         };
-        subject.at(&case.locations[station.at].name)
+        scope.at(&case.locations[station.at].name)
     }
 
     /// Narrows the scope to one location.
@@ -136,21 +136,21 @@ impl Scope {
     /// The namespace as files write it: `*` for all together, and `client.NAME` for flows.
     pub fn namespace_or_star(&self) -> &str {
         match &self.subject {
-            Subject::AllNamespaces => STAR,
+            Subject::AllNamespaces => WILDCARD,
             Subject::Namespace(name) | Subject::Flow(name) => name,
         }
     }
 
     /// The location as files write it: `*` for all together.
     pub fn location_or_star(&self) -> &str {
-        self.location().unwrap_or(STAR)
+        self.location().unwrap_or(WILDCARD)
     }
 
     /// The phase as files write it: `*` for the whole run, `during`, or `during:outage`.
     pub fn phase_or_star(&self) -> String {
         match &self.phase {
             Some(phase) => phase.to_string(),
-            None => STAR.to_owned(),
+            None => WILDCARD.to_owned(),
         }
     }
 }

@@ -17,14 +17,14 @@ pub(crate) const UNNAMED_SERVER: &str = "server";
 
 /// A location's name in scenarios: what the user says, a built-in location at the beginning of a
 /// host name, or the name itself. It is always a valid name.
-pub(crate) fn location(name: &str, aliases: &LocationAliases) -> String {
-    known_location(name, aliases).unwrap_or_else(|| valid_name(name))
+pub(crate) fn resolve_location(name: &str, aliases: &LocationAliases) -> String {
+    known_location(name, aliases).unwrap_or_else(|| sanitize_name(name))
 }
 
 /// The location for a name, if the user or the built-in list knows it.
 pub(crate) fn known_location(name: &str, aliases: &LocationAliases) -> Option<String> {
-    if let Some(given) = aliases.get(name) {
-        return Some(built_in(given).map_or_else(|| valid_name(given), str::to_owned));
+    if let Some(target) = aliases.get(name) {
+        return Some(built_in(target).map_or_else(|| sanitize_name(target), str::to_owned));
     }
 
     let host = name.split('.').next().unwrap_or_default();
@@ -39,7 +39,7 @@ fn built_in(name: &str) -> Option<&'static str> {
 }
 
 /// The name itself if scenarios accept it; otherwise its letters and digits.
-fn valid_name(name: &str) -> String {
+fn sanitize_name(name: &str) -> String {
     const MAX_CHARACTERS: usize = 60;
 
     if check_name(name).is_ok() {
@@ -61,7 +61,7 @@ pub(crate) struct FilePath<'p>(pub(crate) &'p str);
 
 /// Both ends of a round trip.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Ends {
+pub(crate) struct Endpoints {
     pub(crate) from: String,
     pub(crate) to: String,
 }
@@ -73,7 +73,7 @@ impl<'p> FilePath<'p> {
     }
 
     /// The codes of built-in locations in the name.
-    fn codes(self) -> Vec<&'p str> {
+    fn location_codes(self) -> Vec<&'p str> {
         self.name()
             .split(|character: char| !character.is_alphanumeric())
             .filter(|word| word.len() == 3 && built_in(word).is_some())
@@ -81,22 +81,22 @@ impl<'p> FilePath<'p> {
     }
 
     /// The key of `aliases` that names this file.
-    pub(crate) fn key_in(self, aliases: &LocationAliases) -> Option<&'p str> {
+    pub(crate) fn alias_key(self, aliases: &LocationAliases) -> Option<&'p str> {
         [self.0, self.name()]
             .into_iter()
             .find(|name| aliases.contains_key(*name))
     }
 
-    /// Where the whole file was measured, as a name that [`location`] understands.
+    /// Where the whole file was measured, as a name that [`resolve_location`] understands.
     pub(crate) fn location_name(self, aliases: &LocationAliases) -> Option<&'p str> {
-        self.key_in(aliases)
-            .or_else(|| self.codes().first().copied())
+        self.alias_key(aliases)
+            .or_else(|| self.location_codes().first().copied())
     }
 
     /// The ends of round trips to one of several hosts, which the file's name cannot all have.
-    pub(crate) fn ends_among_many(self, host: &str) -> Ends {
-        let from = self.codes().first().copied();
-        Ends {
+    pub(crate) fn multi_host_endpoints(self, host: &str) -> Endpoints {
+        let from = self.location_codes().first().copied();
+        Endpoints {
             from: from.unwrap_or(UNNAMED_CLIENT).to_owned(),
             to: host.to_owned(),
         }
@@ -104,15 +104,15 @@ impl<'p> FilePath<'p> {
 
     /// The ends of round trips to a host. If the host is an address and the file's name has two
     /// locations, the last one is that of the host.
-    pub(crate) fn ends(self, host: &str) -> Ends {
-        let codes = self.codes();
+    pub(crate) fn endpoints(self, host: &str) -> Endpoints {
+        let codes = self.location_codes();
         let to = match codes[..] {
             [_, .., last] if host.parse::<IpAddr>().is_ok() => last,
             _ => host,
         };
 
         let from = codes.iter().find(|code| !to.starts_with(**code));
-        Ends {
+        Endpoints {
             from: from.copied().unwrap_or(UNNAMED_CLIENT).to_owned(),
             to: to.to_owned(),
         }

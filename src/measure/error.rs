@@ -9,12 +9,12 @@ use edgelag_scenario::text::escape;
 #[error("cannot read {}: {defect}", escape(.file))]
 pub struct ReadError {
     pub(crate) file: String,
-    pub(crate) defect: Defect,
+    pub(crate) defect: FormatError,
 }
 
 /// What is wrong with a file.
 #[derive(Debug, Error)]
-pub(crate) enum Defect {
+pub(crate) enum FormatError {
     #[error("it is empty")]
     Empty,
     #[error("unknown format\n  = help: known formats are {}", .known.join(", "))]

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use edgelag_base::words::pluralize;
 use edgelag_scenario::text::escape;
 
-use crate::aliases::{FilePath, LocationAliases, location};
+use crate::aliases::{FilePath, LocationAliases, resolve_location};
 use crate::distribution::Unit;
-use crate::error::{Defect, ReadError};
+use crate::error::{FormatError, ReadError};
 use crate::formats::recognize;
-use crate::measured::{Measured, Purpose, Traffic};
-use crate::reading::{Input, Reading};
-use crate::request_log::{Recorder, RequestLog};
+use crate::measurements::{Measurements, ReadPurpose, Traffic};
+use crate::parsed_file::{Input, ParsedFile};
+use crate::request_log::{LogOrigin, RequestLog};
 use crate::text::{LineCount, decode};
 
 /// A file of measurements that has been read.
@@ -19,7 +19,7 @@ use crate::text::{LineCount, decode};
 pub struct MeasurementFile {
     path: String,
     format: &'static str,
-    reading: Reading,
+    contents: ParsedFile,
 }
 
 impl MeasurementFile {
@@ -30,7 +30,11 @@ impl MeasurementFile {
     /// The file is empty, its format is unknown, or too many of its lines cannot be read: more than
     /// a fifth for a calibration, and more than one in a thousand for a validation, where they may
     /// be the ones that decide p99.9.
-    pub fn read(path: &str, bytes: &[u8], purpose: Purpose) -> Result<MeasurementFile, ReadError> {
+    pub fn read(
+        path: &str,
+        bytes: &[u8],
+        purpose: ReadPurpose,
+    ) -> Result<MeasurementFile, ReadError> {
         let input = Input {
             text: &decode(bytes),
             path: FilePath(path),
@@ -42,55 +46,55 @@ impl MeasurementFile {
         })
     }
 
-    fn read_input(input: &Input) -> Result<MeasurementFile, Defect> {
+    fn read_input(input: &Input) -> Result<MeasurementFile, FormatError> {
         let format = recognize(input.text)?;
-        let reading = (format.read)(input)?;
+        let contents = (format.read)(input)?;
 
-        let max_share = match input.purpose {
-            Purpose::Calibration => 0.2,
-            Purpose::Validation => 0.001,
+        let max_unreadable_fraction = match input.purpose {
+            ReadPurpose::Calibration => 0.2,
+            ReadPurpose::Validation => 0.001,
         };
-        if reading.lines.unreadable_share() > max_share {
-            return Err(Defect::UnreadableLines {
+        if contents.lines.unreadable_fraction() > max_unreadable_fraction {
+            return Err(FormatError::UnreadableLines {
                 format: format.name,
-                lines: reading.lines.describe_unreadable().unwrap_or_default(),
+                lines: contents.lines.describe_unreadable().unwrap_or_default(),
             });
         }
 
         Ok(MeasurementFile {
             path: input.path.0.to_owned(),
             format: format.name,
-            reading,
+            contents,
         })
     }
 
     /// What became of its lines.
     pub fn lines(&self) -> &LineCount {
-        &self.reading.lines
+        &self.contents.lines
     }
 
     /// Servers write one log into many files. Each file of a load generator is a test of its own.
-    fn part_of_log(&self) -> Option<&RequestLog> {
-        let requests = self.reading.requests.as_ref();
-        requests.filter(|requests| requests.recorder() != Recorder::Client)
+    fn log_segment(&self) -> Option<&RequestLog> {
+        let requests = self.contents.requests.as_ref();
+        requests.filter(|requests| requests.origin() != LogOrigin::Client)
     }
 }
 
 /// One file, or all files of one log.
-pub(crate) struct Source {
+pub(crate) struct MeasurementSource {
     /// The path of its first file.
     pub(crate) path: String,
-    pub(crate) files: usize,
+    pub(crate) file_count: usize,
     pub(crate) format: &'static str,
     /// For each file, how many lines it has, and which were not needed.
-    pub(crate) accounts: Vec<String>,
-    pub(crate) measured: Measured,
+    pub(crate) line_summaries: Vec<String>,
+    pub(crate) measurements: Measurements,
 }
 
-impl Source {
+impl MeasurementSource {
     /// `access.log`, or `access.log and 2 more files`.
     pub(crate) fn name(&self) -> String {
-        match self.files {
+        match self.file_count {
             1 => self.path.clone(),
             files => format!("{} and {}", self.path, pluralize(files - 1, "more file")),
         }
@@ -98,15 +102,15 @@ impl Source {
 
     /// Its warnings, each after its name, without hidden characters.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
-        self.with_name(&self.measured.warnings)
+        self.prefix_with_name(&self.measurements.warnings)
     }
 
     /// Those of its warnings that say which measurements were left out.
     pub(crate) fn omissions(&self) -> impl Iterator<Item = String> {
-        self.with_name(&self.measured.omissions)
+        self.prefix_with_name(&self.measurements.omissions)
     }
 
-    fn with_name(&self, warnings: &[String]) -> impl Iterator<Item = String> {
+    fn prefix_with_name(&self, warnings: &[String]) -> impl Iterator<Item = String> {
         let name = self.name();
         warnings
             .iter()
@@ -114,22 +118,22 @@ impl Source {
     }
 
     /// The error if nothing in it serves the purpose, with all that may explain why.
-    pub(crate) fn nothing_usable(&self) -> ReadError {
-        let measured = &self.measured;
-        let times = measured
-            .times
+    pub(crate) fn no_usable_data_error(&self) -> ReadError {
+        let measurements = &self.measurements;
+        let times = measurements
+            .latencies
             .iter()
             .map(|times| times.values.describe(Unit::Nanoseconds));
-        let notes = measured
+        let notes = measurements
             .warnings
             .iter()
-            .chain(&measured.notes)
+            .chain(&measurements.notes)
             .cloned()
             .chain(times);
 
         ReadError {
             file: self.name(),
-            defect: Defect::NothingUsable {
+            defect: FormatError::NothingUsable {
                 format: self.format,
                 notes: notes.collect(),
             },
@@ -141,23 +145,23 @@ impl Source {
 pub(crate) fn sources(
     files: Vec<MeasurementFile>,
     aliases: &LocationAliases,
-    purpose: Purpose,
-) -> Vec<Source> {
+    purpose: ReadPurpose,
+) -> Vec<MeasurementSource> {
     let mut groups: Vec<Vec<MeasurementFile>> = Vec::new();
-    let mut group_of_log = BTreeMap::new();
+    let mut group_by_log = BTreeMap::new();
     for file in files {
         let mut group = groups.len();
-        if let Some(log) = file.part_of_log() {
+        if let Some(log) = file.log_segment() {
             // Only a validation asks where a server has measured.
-            let is_of_one_location =
-                purpose == Purpose::Validation && log.recorder() == Recorder::Server;
-            let location_name = if is_of_one_location {
+            let split_by_location =
+                purpose == ReadPurpose::Validation && log.origin() == LogOrigin::Server;
+            let location_name = if split_by_location {
                 FilePath(&file.path).location_name(aliases)
             } else {
                 None
             };
-            let location = location_name.map(|name| location(name, aliases));
-            group = *group_of_log.entry((file.format, location)).or_insert(group);
+            let location = location_name.map(|name| resolve_location(name, aliases));
+            group = *group_by_log.entry((file.format, location)).or_insert(group);
         }
 
         if group == groups.len() {
@@ -168,17 +172,17 @@ pub(crate) fn sources(
 
     groups
         .into_iter()
-        .map(|files| evaluate(files, purpose))
+        .map(|files| build_source(files, purpose))
         .collect()
 }
 
 /// `files` has at least one.
-fn evaluate(mut files: Vec<MeasurementFile>, purpose: Purpose) -> Source {
+fn build_source(mut files: Vec<MeasurementFile>, purpose: ReadPurpose) -> MeasurementSource {
     // Of two logs of the same requests, the one with times is kept.
-    files.sort_by_key(|file| !file.part_of_log().is_some_and(RequestLog::has_times));
+    files.sort_by_key(|file| !file.log_segment().is_some_and(RequestLog::has_latencies));
 
-    let mut measured = std::mem::take(&mut files[0].reading.measured);
-    let mut accounts = Vec::new();
+    let mut measurements = std::mem::take(&mut files[0].contents.measurements);
+    let mut line_summaries = Vec::new();
     for file in &files {
         let prefix = if files.len() > 1 {
             format!("{}: ", file.path)
@@ -187,59 +191,64 @@ fn evaluate(mut files: Vec<MeasurementFile>, purpose: Purpose) -> Source {
         };
         let lines = file.lines();
 
-        for warning in &file.reading.measured.warnings {
-            if !measured.warnings.contains(warning) {
-                measured.warn(warning);
+        for warning in &file.contents.measurements.warnings {
+            if !measurements.warnings.contains(warning) {
+                measurements.warn(warning);
             }
         }
-        accounts.push(format!("{prefix}{}", lines.summary()));
-        accounts.extend(lines.describe_unneeded());
+        line_summaries.push(format!("{prefix}{}", lines.summary()));
+        line_summaries.extend(lines.describe_unneeded());
         if let Some(unreadable) = lines.describe_unreadable() {
-            measured.leave_out(format!("{prefix}{unreadable}"));
+            measurements.record_omission(format!("{prefix}{unreadable}"));
         }
     }
 
     let requests = match &mut files[..] {
-        [only] => only.reading.requests.take(),
-        several => join(several, &mut measured),
+        [only] => only.contents.requests.take(),
+        segments => merge_logs(segments, &mut measurements),
     };
     if let Some(requests) = requests {
-        requests.add_to(&mut measured, purpose);
+        requests.add_to(&mut measurements, purpose);
     }
-    measured.traffic = measured.traffic.take().filter(Traffic::has_rate);
+    measurements.traffic = measurements.traffic.take().filter(Traffic::has_rate);
 
-    Source {
+    MeasurementSource {
         path: files[0].path.clone(),
-        files: files.len(),
+        file_count: files.len(),
         format: files[0].format,
-        accounts,
-        measured,
+        line_summaries,
+        measurements,
     }
 }
 
-fn join(files: &[MeasurementFile], measured: &mut Measured) -> Option<RequestLog> {
-    let parts: Vec<&RequestLog> = files
+fn merge_logs(files: &[MeasurementFile], measurements: &mut Measurements) -> Option<RequestLog> {
+    let segments: Vec<&RequestLog> = files
         .iter()
-        .filter_map(MeasurementFile::part_of_log)
+        .filter_map(MeasurementFile::log_segment)
         .collect();
-    let (whole, repeated) = RequestLog::join(parts.first()?.recorder(), &parts);
+    let (merged_log, duplicate_counts) = RequestLog::merge(segments.first()?.origin(), &segments);
 
-    for (file, repeated) in files.iter().zip(repeated) {
-        if repeated > 0 {
-            measured.warn(format!(
+    for (file, duplicates) in files.iter().zip(duplicate_counts) {
+        if duplicates > 0 {
+            measurements.warn(format!(
                 "{} of {} are also in another file, and count once",
-                pluralize(repeated, "request"),
+                pluralize(duplicates, "request"),
                 file.path
             ));
         }
     }
-    Some(whole)
+    Some(merged_log)
 }
 
 /// Warnings about the names in `aliases` that are not among the `known` ones. A mistyped address
 /// would otherwise change nothing, without a word.
-pub(crate) fn unused_aliases(aliases: &LocationAliases, known: &BTreeSet<&str>) -> Vec<String> {
-    let unused = aliases.keys().filter(|name| !known.contains(name.as_str()));
+pub(crate) fn unused_aliases(
+    aliases: &LocationAliases,
+    known_names: &BTreeSet<&str>,
+) -> Vec<String> {
+    let unused = aliases
+        .keys()
+        .filter(|name| !known_names.contains(name.as_str()));
     unused
         .map(|name| format!("--location: the files don't mention `{}`", escape(name)))
         .collect()

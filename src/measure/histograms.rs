@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use edgelag_model::case::MetricName;
 
 use crate::distribution::{Distribution, Frequency};
-use crate::measured::{Group, Measured, Operation, Purpose, TimeKind, Traffic};
-use crate::observation::{Observation, share_estimate};
+use crate::measurements::{Measurements, Operation, ReadPurpose, RequestGroup, TimeKind, Traffic};
+use crate::observation::{Observation, proportion_estimate};
 use crate::outcome::{CacheStatus, Outcome, OutcomeCounts};
 
 /// One histogram of a file.
 pub(crate) struct Histogram {
-    pub(crate) group: Group,
+    pub(crate) group: RequestGroup,
     /// Monitoring systems keep a histogram for each response status, if they record it.
     pub(crate) outcome: Option<Outcome>,
     pub(crate) cache: Option<CacheStatus>,
@@ -23,18 +23,18 @@ pub(crate) struct Histogram {
 
 /// The histograms of a file, added up by location and operation.
 pub(crate) struct Histograms {
-    purpose: Purpose,
+    purpose: ReadPurpose,
     /// How many requests have no time here, because a cache has answered them.
-    hits_left_out: f64,
-    by_group: BTreeMap<Group, Total>,
+    excluded_hits: f64,
+    by_group: BTreeMap<RequestGroup, GroupTotals>,
 }
 
 #[derive(Default)]
-struct Total {
+struct GroupTotals {
     /// Counts by the bits of the upper bound, which have the order of positive numbers.
     buckets: BTreeMap<u64, f64>,
     sum: f64,
-    lacks_a_sum: bool,
+    is_sum_incomplete: bool,
     outcomes: OutcomeCounts,
     has_statuses: bool,
     lookups: f64,
@@ -42,10 +42,10 @@ struct Total {
 }
 
 impl Histograms {
-    pub(crate) fn new(purpose: Purpose) -> Histograms {
+    pub(crate) fn new(purpose: ReadPurpose) -> Histograms {
         Histograms {
             purpose,
-            hits_left_out: 0.0,
+            excluded_hits: 0.0,
             by_group: BTreeMap::new(),
         }
     }
@@ -53,7 +53,7 @@ impl Histograms {
     pub(crate) fn add(&mut self, histogram: Histogram) {
         let total = self.by_group.entry(histogram.group).or_default();
         let count = histogram.buckets.iter().map(|bucket| bucket.count).sum();
-        let outcome = histogram.outcome.unwrap_or(Outcome::Answered);
+        let outcome = histogram.outcome.unwrap_or(Outcome::Succeeded);
         total.outcomes.add(outcome, count);
         total.has_statuses |= histogram.outcome.is_some();
         if let Some(status) = histogram.cache {
@@ -63,11 +63,11 @@ impl Histograms {
             }
         }
 
-        if outcome != Outcome::Answered {
+        if outcome != Outcome::Succeeded {
             return;
         }
-        if self.purpose == Purpose::Calibration && histogram.cache == Some(CacheStatus::Hit) {
-            self.hits_left_out += count;
+        if self.purpose == ReadPurpose::Calibration && histogram.cache == Some(CacheStatus::Hit) {
+            self.excluded_hits += count;
             return;
         }
 
@@ -81,23 +81,23 @@ impl Histograms {
         }
         match histogram.sum {
             Some(sum) => total.sum += sum,
-            None => total.lacks_a_sum = true,
+            None => total.is_sum_incomplete = true,
         }
     }
 
     /// Adds the times, and the traffic if the histograms cover a known number of seconds.
-    pub(crate) fn add_to(self, measured: &mut Measured, seconds: Option<f64>) {
-        let mut traffic = seconds.map(Traffic::during);
+    pub(crate) fn add_to(self, measurements: &mut Measurements, seconds: Option<f64>) {
+        let mut traffic = seconds.map(Traffic::for_period);
         let mut outcomes = BTreeMap::new();
 
         for (group, total) in self.by_group {
             if let Some(traffic) = &mut traffic {
                 traffic.add(group.clone(), total.outcomes.total());
             }
-            measured.add_times(TimeKind::Unknown, group.clone(), total.distribution());
+            measurements.add_latencies(TimeKind::Unknown, group.clone(), total.distribution());
             if total.lookups > 0.0 && group.operation != Operation::Write {
-                let ratio = share_estimate(total.hits / total.lookups, Some(total.lookups));
-                measured.observations.push(Observation::for_reads(
+                let ratio = proportion_estimate(total.hits / total.lookups, Some(total.lookups));
+                measurements.observations.push(Observation::for_reads(
                     MetricName::HitRatio,
                     group.location_name.as_deref(),
                     ratio,
@@ -108,18 +108,18 @@ impl Histograms {
             }
         }
 
-        OutcomeCounts::report(&outcomes, measured, self.purpose);
-        if self.hits_left_out > 0.0 {
-            measured.warn(format!(
+        OutcomeCounts::report(&outcomes, measurements, self.purpose);
+        if self.excluded_hits > 0.0 {
+            measurements.warn(format!(
                 "a cache served {:.0} requests; the rates include them, but service times do not",
-                self.hits_left_out
+                self.excluded_hits
             ));
         }
-        measured.traffic = traffic;
+        measurements.traffic = traffic;
     }
 }
 
-impl Total {
+impl GroupTotals {
     fn distribution(&self) -> Option<Distribution> {
         let mut buckets = Vec::new();
         for (&bits, &count) in &self.buckets {
@@ -127,7 +127,7 @@ impl Total {
             buckets.push(Frequency { value, count });
         }
 
-        let has_mean = !self.lacks_a_sum && self.sum > 0.0;
+        let has_mean = !self.is_sum_incomplete && self.sum > 0.0;
         let mean = has_mean.then(|| self.sum / self.buckets.values().sum::<f64>());
         Distribution::from_buckets(&buckets, mean)
     }

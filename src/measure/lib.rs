@@ -3,10 +3,10 @@
 //! simulation. Checks histories of operations.
 //!
 //! ```
-//! use edgelag_measure::{LocationAliases, MeasurementFile, Purpose, fragment};
+//! use edgelag_measure::{LocationAliases, MeasurementFile, ReadPurpose, fragment};
 //!
 //! let table = b"operation,p50_ms,p99_ms\nread,12,80\n";
-//! let file = MeasurementFile::read("dashboard.csv", table, Purpose::Calibration)?;
+//! let file = MeasurementFile::read("dashboard.csv", table, ReadPurpose::Calibration)?;
 //! assert_eq!(file.lines().read(), 2);
 //!
 //! let scenario = fragment(vec![file], &LocationAliases::new())?.text;
@@ -25,25 +25,25 @@ mod formats;
 mod fragment;
 mod histograms;
 mod history;
-mod measured;
+mod measurements;
 mod observation;
 mod observations;
 mod outcome;
-mod reading;
+mod parsed_file;
 mod request_log;
 mod text;
 mod validation;
 mod visibility;
 
 pub use aliases::LocationAliases;
-pub use args::Command;
+pub use args::MeasureCommand;
 pub use error::ReadError;
 pub use file::MeasurementFile;
 pub use fragment::{Fragment, fragment};
-pub use history::{History, HistoryError, Name, Record, SkippedRows};
-pub use measured::Purpose;
+pub use history::{HistoryError, MeasuredHistory, MeasuredOp, SkippedRows, Symbol};
+pub use measurements::ReadPurpose;
 pub use observation::Observation;
 pub use observations::{Observations, observations};
 pub use text::LineCount;
-pub use validation::{Conformity, Validated};
+pub use validation::{ValidatedMetric, ValidationStatus};
 pub use visibility::{Visibility, visibility};

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use edgelag_model::case::{MetricDefinition, MetricName, Unit};
 use edgelag_model::workload::OpKind;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 
 /// A measured value of a metric.
 #[derive(Clone, PartialEq, Debug, Serialize)]
@@ -21,12 +21,12 @@ pub struct Observation {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub row: Option<String>,
     /// The value in the unit of the metric. It has no interval if the number of samples is unknown.
-    pub estimate: Estimate,
+    pub estimate: IntervalEstimate,
 }
 
 impl Observation {
     /// Whether both have the same metric, location, operation and row.
-    pub(crate) fn is_alike(&self, other: &Observation) -> bool {
+    pub(crate) fn is_same_series(&self, other: &Observation) -> bool {
         self.metric == other.metric
             && self.operation == other.operation
             && self.location == other.location
@@ -42,7 +42,7 @@ impl Observation {
     pub(crate) fn for_reads(
         metric: MetricName,
         location_name: Option<&str>,
-        estimate: Estimate,
+        estimate: IntervalEstimate,
     ) -> Observation {
         Observation {
             location: location_name.unwrap_or_default().to_owned(),
@@ -57,20 +57,24 @@ impl Observation {
 
 /// A share of `count` requests with the interval of Wilson (JASA 22, 1927), which also holds near 0
 /// and 1.
-pub(crate) fn share_estimate(share: f64, count: Option<f64>) -> Estimate {
-    let mut estimate = plain_estimate(share, count);
+pub(crate) fn proportion_estimate(fraction: f64, count: Option<f64>) -> IntervalEstimate {
+    let mut estimate = point_estimate(fraction, count);
     if let Some(count) = count {
         let weight = 1.96 * 1.96 / count;
-        let middle = (share + weight / 2.0) / (1.0 + weight);
-        let margin = (weight * (share * (1.0 - share) + weight / 4.0)).sqrt() / (1.0 + weight);
-        estimate.interval = Some(((middle - margin).min(share), (middle + margin).max(share)));
+        let center = (fraction + weight / 2.0) / (1.0 + weight);
+        let margin =
+            (weight * (fraction * (1.0 - fraction) + weight / 4.0)).sqrt() / (1.0 + weight);
+        estimate.interval = Some((
+            (center - margin).min(fraction),
+            (center + margin).max(fraction),
+        ));
     }
     estimate
 }
 
 /// A value without an interval that rests on `count` requests.
-pub(crate) fn plain_estimate(value: f64, count: Option<f64>) -> Estimate {
-    Estimate {
+pub(crate) fn point_estimate(value: f64, count: Option<f64>) -> IntervalEstimate {
+    IntervalEstimate {
         value,
         interval: None,
         trials: 1,

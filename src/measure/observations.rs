@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use edgelag_model::case::MetricName;
-use edgelag_stats::{Estimate, SampledEstimate};
+use edgelag_stats::{IntervalEstimate, TrialEstimate};
 
 use crate::aliases::{FilePath, LocationAliases};
 use crate::error::ReadError;
-use crate::file::{MeasurementFile, Source, sources};
-use crate::history::History;
-use crate::measured::{Operation, Purpose, TimeKind, Times};
+use crate::file::{MeasurementFile, MeasurementSource, sources};
+use crate::history::MeasuredHistory;
+use crate::measurements::{Latencies, Operation, ReadPurpose, TimeKind};
 use crate::observation::Observation;
 use crate::visibility::visibility;
 
@@ -24,7 +24,7 @@ pub struct Observations {
     pub omissions: Vec<String>,
 }
 
-/// The values of files that were read for a [`Purpose::Validation`]. A file without locations has
+/// The values of files that were read for a [`ReadPurpose::Validation`]. A file without locations has
 /// the location in its name, or the one that `aliases` gives to its name.
 ///
 /// # Errors
@@ -33,14 +33,14 @@ pub fn observations(
     files: Vec<MeasurementFile>,
     aliases: &LocationAliases,
 ) -> Result<Observations, ReadError> {
-    let mut all = Observations::default();
-    for mut source in sources(files, aliases, Purpose::Validation) {
-        let mut values = values_of(&mut source);
+    let mut result = Observations::default();
+    for mut source in sources(files, aliases, ReadPurpose::Validation) {
+        let mut values = source_observations(&mut source);
         if values.is_empty() {
             source
-                .measured
-                .note("validation needs client latencies, hit ratios or stale read rates");
-            return Err(source.nothing_usable());
+                .measurements
+                .add_note("validation needs client latencies, hit ratios or stale read rates");
+            return Err(source.no_usable_data_error());
         }
 
         if let Some(location_name) = FilePath(&source.path).location_name(aliases) {
@@ -48,49 +48,54 @@ pub fn observations(
                 location_name.clone_into(&mut value.location);
             }
         }
-        all.values.extend(values);
-        all.warnings.extend(source.warnings());
-        all.omissions.extend(source.omissions());
+        result.values.extend(values);
+        result.warnings.extend(source.warnings());
+        result.omissions.extend(source.omissions());
     }
-    Ok(all)
+    Ok(result)
 }
 
 /// Adds what it assumes to the warnings of the source.
-fn values_of(source: &mut Source) -> Vec<Observation> {
-    let measured = &mut source.measured;
+fn source_observations(source: &mut MeasurementSource) -> Vec<Observation> {
+    let measurements = &mut source.measurements;
     let mut values = Vec::new();
     let mut assumptions = BTreeSet::new();
 
-    if measured.times.iter().any(|it| it.kind == TimeKind::Service) {
-        measured.leave_out("its times are not compared, because they exclude network latency");
-    }
-    for times in measured
-        .times
+    if measurements
+        .latencies
         .iter()
-        .filter(|it| it.kind != TimeKind::Service)
+        .any(|latencies| latencies.kind == TimeKind::Service)
+    {
+        measurements
+            .record_omission("its times are not compared, because they exclude network latency");
+    }
+    for times in measurements
+        .latencies
+        .iter()
+        .filter(|latencies| latencies.kind != TimeKind::Service)
     {
         if times.kind == TimeKind::Unknown {
             assumptions.insert("edgelag assumes that clients measured these times");
         }
-        if times.of.operation == Operation::Any {
+        if times.group.operation == Operation::Any {
             assumptions.insert("edgelag assumes that requests without an operation are reads");
         }
-        values.extend(latencies(times));
+        values.extend(latency_observations(times));
     }
 
     for assumption in assumptions {
-        measured.warn(assumption);
+        measurements.warn(assumption);
     }
-    values.extend(measured.observations.iter().cloned());
+    values.extend(measurements.observations.iter().cloned());
     values
 }
 
-fn latencies(times: &Times) -> impl Iterator<Item = Observation> {
+fn latency_observations(times: &Latencies) -> impl Iterator<Item = Observation> {
     times.values.statistics().into_iter().map(|statistic| {
-        let nanos = SampledEstimate::without_variation(statistic.estimate);
+        let nanos = TrialEstimate::without_variation(statistic.estimate);
         Observation {
-            location: times.of.location_name.clone().unwrap_or_default(),
-            operation: times.of.operation.simulated().name(),
+            location: times.group.location_name.clone().unwrap_or_default(),
+            operation: times.group.operation.to_op_kind().name(),
             metric: MetricName::Latency.name(),
             stat: statistic.name,
             row: times.row.clone(),
@@ -103,11 +108,11 @@ fn latencies(times: &Times) -> impl Iterator<Item = Observation> {
 ///
 /// # Errors
 /// An operation has no version; see [`visibility`].
-pub(crate) fn checked(history: &History) -> Result<Vec<Observation>, String> {
+pub(crate) fn history_observations(history: &MeasuredHistory) -> Result<Vec<Observation>, String> {
     let mut values = Vec::new();
     for (location, reads) in visibility(history)? {
         let location = Some(location.as_str());
-        if let Some(stale) = reads.stale() {
+        if let Some(stale) = reads.stale_rate() {
             values.push(Observation::for_reads(
                 MetricName::StaleRate,
                 location,
@@ -115,8 +120,8 @@ pub(crate) fn checked(history: &History) -> Result<Vec<Observation>, String> {
             ));
         }
 
-        for (stat, share) in [("p50", 0.5), ("p90", 0.9)] {
-            let (low, high) = reads.delay(share);
+        for (stat, q) in [("p50", 0.5), ("p90", 0.9)] {
+            let (low, high) = reads.time_to_visibility(q);
             if let Some(delay) = estimate_between(low, high) {
                 values.push(Observation {
                     stat: stat.to_owned(),
@@ -129,11 +134,11 @@ pub(crate) fn checked(history: &History) -> Result<Vec<Observation>, String> {
 }
 
 /// `None` if the bounds say nothing.
-fn estimate_between(low: f64, high: f64) -> Option<Estimate> {
+fn estimate_between(low: f64, high: f64) -> Option<IntervalEstimate> {
     if low == 0.0 && high.is_infinite() {
         return None;
     }
-    Some(Estimate {
+    Some(IntervalEstimate {
         value: if high.is_finite() {
             f64::midpoint(low, high)
         } else {

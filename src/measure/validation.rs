@@ -8,7 +8,7 @@ use edgelag_base::math::hypot;
 use edgelag_experiment::{CaseSummary, CaseTrials, FailureMetrics, per_trial};
 use edgelag_model::case::{MetricDefinition, MetricName, OpLabel, Unit};
 use edgelag_model::workload::OpKind;
-use edgelag_stats::{Estimate, weighted_quantiles};
+use edgelag_stats::{IntervalEstimate, weighted_quantiles};
 
 use crate::observation::Observation;
 
@@ -17,7 +17,7 @@ edgelag_base::named! {
     /// several is the worst.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize)]
     #[serde(rename_all = "lowercase")]
-    pub enum Conformity {
+    pub enum ValidationStatus {
         /// They conform.
         Pass = "pass",
         /// The data do not decide it.
@@ -27,48 +27,48 @@ edgelag_base::named! {
     }
 }
 
-impl Conformity {
+impl ValidationStatus {
     /// A symbol for tables.
     pub(crate) fn symbol(self) -> &'static str {
         match self {
-            Conformity::Pass => "✓",
-            Conformity::Fail => "✗",
-            Conformity::Inconclusive => "?",
+            ValidationStatus::Pass => "✓",
+            ValidationStatus::Fail => "✗",
+            ValidationStatus::Inconclusive => "?",
         }
     }
 }
 
 /// The tolerated difference of anything but a share, relative to the prediction.
 const RELATIVE_TOLERANCE: f64 = 0.05;
-const SHARE_TOLERANCE: f64 = 0.005;
+const FRACTION_TOLERANCE: f64 = 0.005;
 const LATENCY_TOLERANCE_SECONDS: f64 = 0.001;
 /// Larger than that of latencies, because time passes between two reads.
 const VISIBILITY_TOLERANCE_SECONDS: f64 = 0.05;
 
 /// A measured value with its prediction.
 #[derive(Clone, Debug, Serialize)]
-pub struct Validated {
+pub struct ValidatedMetric {
     /// The measured value.
     pub measured: Observation,
     /// The predicted value.
-    pub(crate) predicted: Estimate,
+    pub(crate) predicted: IntervalEstimate,
     /// The unit of both, as in `edgelag list metrics`.
     pub unit: Unit,
     /// Whether they agree; inconclusive if there are too few samples.
-    pub verdict: Conformity,
+    pub verdict: ValidationStatus,
 }
 
-impl Validated {
+impl ValidatedMetric {
     /// Compares two values as `tools/validation` does: a difference of 1 ms or 5% for latencies,
     /// 50 ms or 5% for times to visibility, and 0.5 percentage points for shares is tolerated.
     /// They differ if the whole 99.9% interval of the difference is beyond that: users compare
     /// dozens of values at once. They agree if the difference is tolerated, or if their 95%
     /// intervals overlap.
-    pub fn new(measured: Observation, predicted: Estimate) -> Validated {
+    pub fn new(measured: Observation, predicted: IntervalEstimate) -> ValidatedMetric {
         let tolerance = tolerance(&measured, &predicted);
-        Validated {
+        ValidatedMetric {
             unit: measured.unit(),
-            verdict: check(&measured.estimate, &predicted, tolerance),
+            verdict: compare_estimates(&measured.estimate, &predicted, tolerance),
             measured,
             predicted,
         }
@@ -76,10 +76,10 @@ impl Validated {
 }
 
 /// The difference that does not matter, in the unit of the values.
-fn tolerance(measured: &Observation, predicted: &Estimate) -> f64 {
+fn tolerance(measured: &Observation, predicted: &IntervalEstimate) -> f64 {
     let relative = RELATIVE_TOLERANCE * predicted.value;
     match measured.unit() {
-        Unit::Share => SHARE_TOLERANCE,
+        Unit::Fraction => FRACTION_TOLERANCE,
         Unit::Seconds if measured.metric == MetricName::Latency.name() => {
             relative.max(LATENCY_TOLERANCE_SECONDS)
         }
@@ -89,9 +89,13 @@ fn tolerance(measured: &Observation, predicted: &Estimate) -> f64 {
 }
 
 /// Whether two estimates agree, if they may differ by `tolerance`.
-fn check(measured: &Estimate, predicted: &Estimate, tolerance: f64) -> Conformity {
+fn compare_estimates(
+    measured: &IntervalEstimate,
+    predicted: &IntervalEstimate,
+    tolerance: f64,
+) -> ValidationStatus {
     /// The width of a 99.9% interval over ten trials, in that of a 95% interval.
-    const WIDENING: f64 = 2.1;
+    const INTERVAL_SCALE: f64 = 2.1;
     /// Agreement means little if the margin exceeds both this many tolerances and the value.
     const MAX_MARGIN_IN_TOLERANCES: f64 = 5.0;
 
@@ -105,24 +109,25 @@ fn check(measured: &Estimate, predicted: &Estimate, tolerance: f64) -> Conformit
     } else {
         0.0
     };
-    let joint_margin = WIDENING * hypot(measured_margin.max(expected_margin), predicted_margin);
+    let joint_margin =
+        INTERVAL_SCALE * hypot(measured_margin.max(expected_margin), predicted_margin);
 
     let difference = (measured.value - predicted.value).abs();
     if difference > tolerance + joint_margin {
-        return Conformity::Fail;
+        return ValidationStatus::Fail;
     }
 
     let max_margin = (MAX_MARGIN_IN_TOLERANCES * tolerance).max(predicted.value);
     let is_precise = joint_margin <= max_margin && is_bounded(measured) && is_bounded(predicted);
     if is_precise && difference <= tolerance.max(measured_margin + predicted_margin) {
-        Conformity::Pass
+        ValidationStatus::Pass
     } else {
-        Conformity::Inconclusive
+        ValidationStatus::Inconclusive
     }
 }
 
 /// How far the interval of an estimate reaches in the direction of `other`; 0 if it has none.
-fn margin_toward(estimate: &Estimate, other: f64) -> f64 {
+fn margin_toward(estimate: &IntervalEstimate, other: f64) -> f64 {
     let Some((low, high)) = estimate.interval else {
         return 0.0;
     };
@@ -133,53 +138,53 @@ fn margin_toward(estimate: &Estimate, other: f64) -> f64 {
     }
 }
 
-fn is_bounded(estimate: &Estimate) -> bool {
+fn is_bounded(estimate: &IntervalEstimate) -> bool {
     estimate.interval.is_none_or(|(_, high)| high.is_finite())
 }
 
 /// Predicts a measured value; `None` if the simulation does not have it.
-pub(crate) fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
-    let summary = CaseSummary::new(outcome, &FailureMetrics::new(std::slice::from_ref(outcome)));
+pub(crate) fn predictor(trials: &CaseTrials) -> impl Fn(&Observation) -> Option<IntervalEstimate> {
+    let summary = CaseSummary::new(trials, &FailureMetrics::new(std::slice::from_ref(trials)));
 
-    let weights = outcome.case.typical_weights(NamespaceIx(0));
+    let weights = trials.case.typical_weights(NamespaceIx(0));
 
     move |measured| {
         let mut estimate = match PercentileKey::parse(&measured.stat) {
-            Some(PercentileKey::At(share)) if measured.metric == MetricName::Latency.name() => {
-                latency_percentile(outcome, measured, share)
+            Some(PercentileKey::At(q)) if measured.metric == MetricName::Latency.name() => {
+                latency_percentile(trials, measured, q)
             }
-            _ => from_summary(outcome, &summary, measured)
-                .or_else(|| by_construction(outcome, &summary, measured)),
+            _ => summary_estimate(trials, &summary, measured)
+                .or_else(|| structural_zero(trials, &summary, measured)),
         }?;
 
         // The interval is as wide as that of the simulated operations, whatever they stand for.
-        let op = kind_of(measured).map_or(OpLabel::All, OpLabel::Op);
-        estimate.n = (estimate.n as f64 / weights.of(op)).ceil() as u64;
+        let op = op_kind(measured).map_or(OpLabel::All, OpLabel::Op);
+        estimate.n = (estimate.n as f64 / weights.weight_for(op)).ceil() as u64;
         Some(estimate)
     }
 }
 
-fn kind_of(measured: &Observation) -> Option<OpKind> {
+fn op_kind(measured: &Observation) -> Option<OpKind> {
     OpKind::ALL
         .into_iter()
         .find(|op| op.name() == measured.operation)
 }
 
-fn from_summary(
-    outcome: &CaseTrials,
+fn summary_estimate(
+    trials: &CaseTrials,
     summary: &CaseSummary,
     measured: &Observation,
-) -> Option<Estimate> {
+) -> Option<IntervalEstimate> {
     let metric = MetricDefinition::from_name(measured.metric)?.id;
     // Access logs report the status of the cache that the client talked to.
     let operation = match metric {
-        MetricName::HitRatio => outcome.case.namespaces[0].first_tier().name(),
+        MetricName::HitRatio => trials.case.namespaces[0].first_tier().name(),
         _ => measured.operation,
     };
     let names = [operation, measured.metric, &measured.stat];
 
-    let row = summary.of_metric(metric).find(|row| {
-        row.location().unwrap_or_default() == measured.location && row.measure().names() == names
+    let row = summary.metric_rows(metric).find(|row| {
+        row.location().unwrap_or_default() == measured.location && row.metric_key().names() == names
     })?;
 
     // A mean of a single trial, or a maximum, says too little about the latency.
@@ -191,41 +196,47 @@ fn from_summary(
 
 /// Summaries leave out what cannot vary, but a measurement can still contradict it: without caches
 /// no read is a hit, and if nothing can fail, each request is answered.
-fn by_construction(
-    outcome: &CaseTrials,
+fn structural_zero(
+    trials: &CaseTrials,
     summary: &CaseSummary,
     measured: &Observation,
-) -> Option<Estimate> {
+) -> Option<IntervalEstimate> {
     let metric = MetricDefinition::from_name(measured.metric)?.id;
     let value = match metric {
-        MetricName::HitRatio if !outcome.case.namespaces[0].has_caches() => 0.0,
-        MetricName::ErrorRate if summary.of_metric(metric).next().is_none() => 0.0,
+        MetricName::HitRatio if !trials.case.namespaces[0].has_caches() => 0.0,
+        MetricName::ErrorRate if summary.metric_rows(metric).next().is_none() => 0.0,
         _ => return None,
     };
-    Some(Estimate::without_interval(value, outcome.trials.len(), 0))
+    Some(IntervalEstimate::without_interval(
+        value,
+        trials.trials.len(),
+        0,
+    ))
 }
 
 /// A percentile of the latency, also one that the summary does not have, such as p75.
 fn latency_percentile(
-    outcome: &CaseTrials,
+    trials: &CaseTrials,
     measured: &Observation,
-    share: f64,
-) -> Option<Estimate> {
-    let op = kind_of(measured)?;
+    q: f64,
+) -> Option<IntervalEstimate> {
+    let op = op_kind(measured)?;
 
-    let case = outcome.case;
+    let case = trials.case;
     let location = case
         .locations
         .iter()
         .position(|location| location.name == measured.location);
-    let tallies = match location {
-        Some(location) => outcome.location_tallies(0, location)?,
-        None => per_trial(&outcome.trials, |trial| &trial.namespaces[0].all),
+    let trial_counters = match location {
+        Some(location) => trials.location_counters(0, location)?,
+        None => per_trial(&trials.trials, |trial| &trial.namespaces[0].all),
     };
 
-    let latencies = per_trial(&tallies, |tally| &tally.op(op).latency);
-    let weight = case.typical_weights(NamespaceIx(0)).of(OpLabel::Op(op));
-    let nanos = weighted_quantiles(&latencies, weight, &[share]).pop()?;
+    let latencies = per_trial(&trial_counters, |counters| &counters.op(op).latency);
+    let weight = case
+        .typical_weights(NamespaceIx(0))
+        .weight_for(OpLabel::Op(op));
+    let nanos = weighted_quantiles(&latencies, weight, &[q]).pop()?;
 
     // If too few operations were simulated, the percentile neither agrees nor differs. Only a
     // single trial is taken as it is, as for all other metrics.
@@ -240,7 +251,7 @@ fn latency_percentile(
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Validation {
     /// The values with a prediction. Those that are alike follow each other.
-    pub values: Vec<Validated>,
+    pub values: Vec<ValidatedMetric>,
     /// The values without one, such as the latency at a location without clients.
     pub(crate) unpredicted: Vec<Observation>,
     /// What the files have measured besides.
@@ -249,20 +260,20 @@ pub(crate) struct Validation {
 
 impl Validation {
     /// Compares a measured value with its prediction, if it has one.
-    pub(crate) fn add(&mut self, measured: Observation, predicted: Option<Estimate>) {
+    pub(crate) fn add(&mut self, measured: Observation, predicted: Option<IntervalEstimate>) {
         match predicted {
-            Some(predicted) => self.values.push(Validated::new(measured, predicted)),
+            Some(predicted) => self.values.push(ValidatedMetric::new(measured, predicted)),
             None => self.unpredicted.push(measured),
         }
     }
 
     /// A simulation fits if every measured value was compared, and agrees.
-    pub(crate) fn verdict(&self) -> Conformity {
+    pub(crate) fn verdict(&self) -> ValidationStatus {
         let is_complete = self.unpredicted.is_empty() && self.omissions.is_empty();
         match self.values.iter().map(|value| value.verdict).max() {
-            Some(Conformity::Fail) => Conformity::Fail,
-            Some(Conformity::Pass) if is_complete => Conformity::Pass,
-            _ => Conformity::Inconclusive,
+            Some(ValidationStatus::Fail) => ValidationStatus::Fail,
+            Some(ValidationStatus::Pass) if is_complete => ValidationStatus::Pass,
+            _ => ValidationStatus::Inconclusive,
         }
     }
 }

@@ -25,7 +25,7 @@ pub struct Fault {
     /// What happens while the fault is active.
     pub effect: FaultEffect,
     /// When the fault is active.
-    pub schedule: Schedule,
+    pub schedule: FaultSchedule,
     /// The time until other locations know of the fault and can fail over, if the policy allows it.
     pub detection_time: Duration,
 }
@@ -59,7 +59,7 @@ edgelag_base::named! {
 
 /// When a fault is active.
 #[derive(Clone, Debug)]
-pub enum Schedule {
+pub enum FaultSchedule {
     /// The steady state: the fault began long before the trial, and never ends.
     Always,
     /// Once, at the same time in every trial.
@@ -70,7 +70,7 @@ pub enum Schedule {
         until: Time,
     },
     /// Random in each trial: while the fault is inactive, it starts at this rate.
-    Drawn {
+    Random {
         /// Rate of the Poisson process.
         rate: Rate,
         /// How long each occurrence lasts.
@@ -78,13 +78,13 @@ pub enum Schedule {
     },
 }
 
-impl Schedule {
+impl FaultSchedule {
     /// When the fault is active from time zero on; `None` if that differs between trials.
     pub fn fixed_period(&self) -> Option<Range<Time>> {
         match *self {
-            Schedule::Always => Some(Time::ZERO..Time::END),
-            Schedule::At { from, until } => Some(from..until.min(Time::END)),
-            Schedule::Drawn { .. } => None,
+            FaultSchedule::Always => Some(Time::ZERO..Time::END),
+            FaultSchedule::At { from, until } => Some(from..until.min(Time::END)),
+            FaultSchedule::Random { .. } => None,
         }
     }
 }
@@ -99,7 +99,7 @@ pub struct Occurrence {
     /// When it ends. Every fault is lifted after the last operation, so that the trial can drain.
     pub until: Time,
     /// When other locations detect the fault; at or after `until` if they never do.
-    pub detected: Time,
+    pub detected_at: Time,
 }
 
 impl Fault {
@@ -117,18 +117,20 @@ impl Fault {
         &self,
         index: u16,
         rng_stream: RngStream,
-        busy: Range<Time>,
+        busy_period: Range<Time>,
     ) -> Vec<Occurrence> {
         let periods = match &self.schedule {
-            Schedule::Always => vec![Range {
-                start: busy.start.earlier_by(Fault::HEAD_START),
-                end: busy.end,
+            FaultSchedule::Always => vec![Range {
+                start: busy_period.start.earlier_by(Fault::HEAD_START),
+                end: busy_period.end,
             }],
-            Schedule::At { from, until } => vec![Range {
+            FaultSchedule::At { from, until } => vec![Range {
                 start: *from,
                 end: *until,
             }],
-            Schedule::Drawn { rate, duration } => draw_periods(*rate, duration, rng_stream, &busy),
+            FaultSchedule::Random { rate, duration } => {
+                sample_periods(*rate, duration, rng_stream, &busy_period)
+            }
         };
 
         periods
@@ -136,8 +138,8 @@ impl Fault {
             .map(|period| Occurrence {
                 fault: index,
                 from: period.start,
-                until: period.end.min(busy.end),
-                detected: period.start + self.detection_time,
+                until: period.end.min(busy_period.end),
+                detected_at: period.start + self.detection_time,
             })
             .collect()
     }
@@ -145,17 +147,17 @@ impl Fault {
 
 /// Draws the periods of a random fault that overlap the `busy` time. The gaps between
 /// periods are exponentially distributed.
-fn draw_periods(
+fn sample_periods(
     rate: Rate,
     duration: &Dist<Duration>,
     rng_stream: RngStream,
-    busy: &Range<Time>,
+    busy_period: &Range<Time>,
 ) -> Vec<Range<Time>> {
     /// The process starts between one and two times this many cycles before time zero. By then, it's
     /// as likely to be active as at any later time.
-    const LEAD_CYCLES: f64 = 100.0;
+    const BURN_IN_CYCLES: f64 = 100.0;
     /// Thirty years, which keeps all times in range.
-    const MAX_LEAD_NANOS: f64 = 1e18;
+    const MAX_BURN_IN_NANOS: f64 = 1e18;
 
     let per_second = rate.as_per_second();
     if per_second == 0.0 {
@@ -165,27 +167,29 @@ fn draw_periods(
     let mut rng = rng_stream.rng();
 
     // The start doesn't depend on `busy`, so cases with different warm-ups get the same faults.
-    let lead = (LEAD_CYCLES * (1e9 / per_second + duration.mean())).min(MAX_LEAD_NANOS);
-    let mut inactive_since =
-        Time::ZERO.earlier_by(Duration::from_nanos_f64(lead * rng.random_range(1.0..2.0)));
+    let burn_in_nanos =
+        (BURN_IN_CYCLES * (1e9 / per_second + duration.mean())).min(MAX_BURN_IN_NANOS);
+    let mut inactive_since = Time::ZERO.earlier_by(Duration::from_nanos_f64(
+        burn_in_nanos * rng.random_range(1.0..2.0),
+    ));
 
-    let mut periods = draw_earlier_periods(
+    let mut periods = sample_earlier_periods(
         per_second,
         duration,
         rng_stream.named("earlier"),
-        busy.start..inactive_since,
+        busy_period.start..inactive_since,
     );
     loop {
         let gap_seconds = standard_exponential(&mut rng) / per_second;
         let start = inactive_since + Duration::from_secs_f64(gap_seconds);
 
         // Validation limits the occurrences in the measured time, but not those in a long cooldown.
-        if start >= busy.end || periods.len() as f64 > 3.0 * Fault::MAX_OCCURRENCES {
+        if start >= busy_period.end || periods.len() as f64 > 3.0 * Fault::MAX_OCCURRENCES {
             return periods;
         }
 
         let end = start + duration.sample(&mut rng).max(MIN_DURATION);
-        if end > busy.start {
+        if end > busy_period.start {
             periods.push(start..end);
         }
         inactive_since = end;
@@ -193,16 +197,16 @@ fn draw_periods(
 }
 
 /// Fills a long warm-up with periods, drawing backward from one that ends at `times.end`.
-fn draw_earlier_periods(
+fn sample_earlier_periods(
     per_second: f64,
     duration: &Dist<Duration>,
     rng_stream: RngStream,
-    times: Range<Time>,
+    range: Range<Time>,
 ) -> Vec<Range<Time>> {
     let mut rng = rng_stream.rng();
     let mut periods = Vec::new();
-    let mut end = times.end;
-    while end > times.start && (periods.len() as f64) < Fault::MAX_OCCURRENCES {
+    let mut end = range.end;
+    while end > range.start && (periods.len() as f64) < Fault::MAX_OCCURRENCES {
         let start = end.earlier_by(duration.sample(&mut rng).max(MIN_DURATION));
         periods.push(start..end);
         end = start.earlier_by(Duration::from_nanos_f64(
@@ -229,9 +233,9 @@ pub enum FaultEffect {
         /// The locations that are down.
         at: Vec<LocationIx>,
         /// Whether replicas keep their data.
-        disk: Disk,
+        disk: DiskState,
         /// What clients at these locations do.
-        clients: ClientsOfSite,
+        clients: SiteClients,
         /// Whether only caches are down, not replicas.
         caches_only: bool,
     },
@@ -259,7 +263,7 @@ pub enum FaultEffect {
         /// The namespaces whose requests fail.
         namespaces: Vec<NamespaceIx>,
         /// Share of the requests that get an error.
-        share: Probability,
+        error_rate: Probability,
     },
     /// Pauses the streams that bring changes to some namespaces.
     ChangeStreams {
@@ -273,7 +277,7 @@ pub enum FaultEffect {
         /// The locations of these replicas.
         at: Vec<LocationIx>,
         /// Whether the replicas keep their data.
-        disk: Disk,
+        disk: DiskState,
     },
 }
 
@@ -282,7 +286,7 @@ impl FaultEffect {
     pub fn loses_disk(&self) -> bool {
         match self {
             FaultEffect::Site { disk, .. } | FaultEffect::Replicas { disk, .. } => {
-                *disk == Disk::Lost
+                *disk == DiskState::Lost
             }
             FaultEffect::Link { .. }
             | FaultEffect::Slow { .. }
@@ -300,7 +304,7 @@ impl FaultEffect {
         location: LocationIx,
         namespace: NamespaceIx,
         placement: &[LocationIx],
-    ) -> Option<Disk> {
+    ) -> Option<DiskState> {
         match self {
             FaultEffect::Site {
                 at,
@@ -330,7 +334,7 @@ impl FaultEffect {
     }
 
     /// Whether the fault can leave operations without a response.
-    pub fn can_withhold_answers(&self) -> bool {
+    pub fn can_drop_responses(&self) -> bool {
         match self {
             FaultEffect::Link { impairment, .. } => match impairment {
                 LinkImpairment::Down | LinkImpairment::Lossy(_) => true,
@@ -381,7 +385,7 @@ impl LinkEnds {
     }
 
     /// The locations of the first end that does not contain all locations; empty if both do.
-    pub(crate) fn named_end(&self) -> Vec<LocationIx> {
+    pub(crate) fn targeted_locations(&self) -> Vec<LocationIx> {
         let limited_end = [&self.from, &self.to]
             .into_iter()
             .find(|end| end.contains(&false));
@@ -413,7 +417,7 @@ pub enum LinkImpairment {
 /// What happens to the data of replicas that are down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Disk {
+pub enum DiskState {
     /// Replicas return with their data.
     #[default]
     Kept,
@@ -425,7 +429,7 @@ pub enum Disk {
 /// What clients do when their location is down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum ClientsOfSite {
+pub enum SiteClients {
     /// Their operations fail immediately.
     #[default]
     Fail,

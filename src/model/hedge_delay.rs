@@ -35,14 +35,12 @@ enum MeasuredSpec {
 
 impl HedgeAfter {
     /// What is wrong with the setting, if anything.
-    pub fn problem(self) -> Option<String> {
+    pub fn validation_error(self) -> Option<String> {
         match self {
-            HedgeAfter::Quantile(share)
-                if share == Probability::ZERO || share == Probability::ONE =>
-            {
+            HedgeAfter::Quantile(q) if q == Probability::ZERO || q == Probability::ONE => {
                 Some(format!(
                     "`quantile` is {}; it must be greater than 0 and less than 1",
-                    share.as_f64()
+                    q.as_f64()
                 ))
             }
             HedgeAfter::Quantile(_) | HedgeAfter::Time(_) => None,
@@ -74,9 +72,8 @@ impl<'de> Visitor<'de> for HedgeAfterVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<HedgeAfter, A::Error> {
-        let MeasuredSpec::Quantile(share) =
-            MeasuredSpec::deserialize(MapAccessDeserializer::new(map))?;
-        Ok(HedgeAfter::Quantile(share))
+        let MeasuredSpec::Quantile(q) = MeasuredSpec::deserialize(MapAccessDeserializer::new(map))?;
+        Ok(HedgeAfter::Quantile(q))
     }
 }
 
@@ -105,11 +102,11 @@ const MIN_READS: u64 = 100;
 /// a coordinator, has a separate histogram of the reads that it has measured.
 #[derive(Debug)]
 pub struct LatencyQuantiles<Measurer> {
-    latencies: FxHashMap<Measurer, Measured>,
+    histograms: FxHashMap<Measurer, ReadHistogram>,
 }
 
 #[derive(Debug)]
-struct Measured {
+struct ReadHistogram {
     /// Without weights.
     reads: u64,
     latencies: RunningQuantile,
@@ -119,7 +116,7 @@ struct Measured {
 impl<Measurer> Default for LatencyQuantiles<Measurer> {
     fn default() -> LatencyQuantiles<Measurer> {
         LatencyQuantiles {
-            latencies: FxHashMap::default(),
+            histograms: FxHashMap::default(),
         }
     }
 }
@@ -127,25 +124,28 @@ impl<Measurer> Default for LatencyQuantiles<Measurer> {
 impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
     /// Adds the latency of a read that stands for `weight` reads.
     pub fn record(&mut self, measurer: Measurer, latency: Duration, weight: u64) {
-        let measured = self.latencies.entry(measurer).or_insert_with(|| Measured {
-            reads: 0,
-            latencies: RunningQuantile::new(Resolution::Coarse),
-        });
-        measured.reads += 1;
-        measured.latencies.record_times(latency.as_nanos(), weight);
+        let histogram = self
+            .histograms
+            .entry(measurer)
+            .or_insert_with(|| ReadHistogram {
+                reads: 0,
+                latencies: RunningQuantile::new(Resolution::Coarse),
+            });
+        histogram.reads += 1;
+        histogram.latencies.record_times(latency.as_nanos(), weight);
     }
 
     /// The current hedging delay; `None` if too few reads have been measured.
     pub fn hedge_delay(&self, measurer: Measurer, after: HedgeAfter) -> Option<Duration> {
-        let share = match after {
+        let q = match after {
             HedgeAfter::Time(delay) => return Some(delay),
-            HedgeAfter::Quantile(share) => share,
+            HedgeAfter::Quantile(q) => q,
         };
 
-        let Measured { reads, latencies } = self.latencies.get(&measurer)?;
+        let ReadHistogram { reads, latencies } = self.histograms.get(&measurer)?;
         if *reads < MIN_READS {
             return None;
         }
-        latencies.quantile(share.as_f64()).map(Duration::from_nanos)
+        latencies.quantile(q.as_f64()).map(Duration::from_nanos)
     }
 }

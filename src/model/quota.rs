@@ -28,7 +28,7 @@ pub struct QuotaSpec {
 
 impl QuotaSpec {
     /// What is wrong with the quota, if anything.
-    pub fn problem(&self) -> Option<&'static str> {
+    pub fn validation_error(&self) -> Option<&'static str> {
         let rates = [self.writes_per_key, self.requests, self.reads, self.writes];
 
         for rate in rates.iter().flatten() {
@@ -48,14 +48,14 @@ impl QuotaSpec {
     }
 
     /// Whether it has any limit that the keys of a partition share.
-    pub fn limits_partitions(&self) -> bool {
+    pub fn has_partition_limits(&self) -> bool {
         PartitionLimit::ALL
             .into_iter()
-            .any(|limit| self.rate_of(limit).is_some())
+            .any(|limit| self.rate_for(limit).is_some())
     }
 
     /// The rate that a limit allows each partition; `None` if it is unlimited.
-    pub fn rate_of(&self, limit: PartitionLimit) -> Option<RateLimit> {
+    pub fn rate_for(&self, limit: PartitionLimit) -> Option<RateLimit> {
         match limit {
             PartitionLimit::Requests => self.requests,
             PartitionLimit::Reads => self.reads,
@@ -64,7 +64,7 @@ impl QuotaSpec {
     }
 
     /// The partition to which a key belongs, from 0.
-    pub fn partition_of(&self, key: KeyId) -> u32 {
+    pub fn partition_for(&self, key: KeyId) -> u32 {
         key.0 % self.partitions
     }
 }
@@ -85,7 +85,7 @@ edgelag_base::named! {
 impl PartitionLimit {
     /// Whether such a request counts against it.
     pub fn applies_to(self, request: QuotaRequest) -> bool {
-        self == PartitionLimit::Requests || self == request.own_limit()
+        self == PartitionLimit::Requests || self == request.specific_limit()
     }
 }
 
@@ -99,7 +99,7 @@ pub enum QuotaRequest {
 }
 
 impl QuotaRequest {
-    fn own_limit(self) -> PartitionLimit {
+    fn specific_limit(self) -> PartitionLimit {
         match self {
             QuotaRequest::Read => PartitionLimit::Reads,
             QuotaRequest::Write => PartitionLimit::Writes,
@@ -110,7 +110,7 @@ impl QuotaRequest {
 /// One limit of a quota, for one partition or key.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Bucket {
-    OfPartition(PartitionLimit, u32),
+    Partition(PartitionLimit, u32),
     WritesPerKey(KeyId),
 }
 
@@ -118,9 +118,9 @@ enum Bucket {
 #[derive(Clone, Debug, Default)]
 pub struct ExhaustedLimits {
     /// Those that the keys of a partition share.
-    pub of_partitions: Vec<PartitionLimit>,
+    pub per_partition: Vec<PartitionLimit>,
     /// Whether `writes_per_key` is among them.
-    pub of_keys: bool,
+    pub per_key: bool,
 }
 
 /// The state of a quota in one trial, by the generic cell rate algorithm (ITU-T I.371).
@@ -160,32 +160,32 @@ impl Quota {
     /// Counts a request against the quota and returns `true`, or returns `false` if the request
     /// exceeds a limit. Rejected requests do not count against the quota.
     pub fn try_charge(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
-        let partition = self.spec.partition_of(key);
+        let partition = self.spec.partition_for(key);
         let limits = [
-            self.limit_of_partition(partition, PartitionLimit::Requests),
-            self.limit_of_partition(partition, request.own_limit()),
-            self.limit_of_key(key, request),
+            self.partition_bucket(partition, PartitionLimit::Requests),
+            self.partition_bucket(partition, request.specific_limit()),
+            self.key_bucket(key, request),
         ];
         self.try_charge_all(&limits, now)
     }
 
     /// As [`Quota::try_charge`], but without the limits of the partition.
     pub fn try_charge_key(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
-        self.try_charge_all(&[self.limit_of_key(key, request)], now)
+        self.try_charge_all(&[self.key_bucket(key, request)], now)
     }
 
-    fn limit_of_partition(
+    fn partition_bucket(
         &self,
         partition: u32,
         limit: PartitionLimit,
     ) -> (Bucket, Option<RateLimit>) {
         (
-            Bucket::OfPartition(limit, partition),
-            self.spec.rate_of(limit),
+            Bucket::Partition(limit, partition),
+            self.spec.rate_for(limit),
         )
     }
 
-    fn limit_of_key(&self, key: KeyId, request: QuotaRequest) -> (Bucket, Option<RateLimit>) {
+    fn key_bucket(&self, key: KeyId, request: QuotaRequest) -> (Bucket, Option<RateLimit>) {
         let rate = match request {
             QuotaRequest::Read => None,
             QuotaRequest::Write => self.spec.writes_per_key,
@@ -196,44 +196,44 @@ impl Quota {
     /// Counts a request against every limit that has a rate, and returns `true`. If the request
     /// would exceed any of the limits, this changes nothing and returns `false`.
     fn try_charge_all(&mut self, limits: &[(Bucket, Option<RateLimit>)], now: Time) -> bool {
-        let limited = limits
+        let active_limits = limits
             .iter()
-            .filter_map(|&(limit, rate)| Some((limit, rate?)));
-        if !limited
+            .filter_map(|&(bucket, rate)| Some((bucket, rate?)));
+        if !active_limits
             .clone()
-            .all(|(limit, rate)| self.has_room(limit, rate, now))
+            .all(|(bucket, rate)| self.has_token(bucket, rate, now))
         {
             return false;
         }
 
-        for (limit, rate) in limited {
+        for (bucket, rate) in active_limits {
             self.busy_until.insert(
-                limit,
-                self.next_start(limit, rate, now) + service_time(rate),
+                bucket,
+                self.next_start(bucket, rate, now) + service_time(rate),
             );
         }
         true
     }
 
-    fn has_room(&self, limit: Bucket, rate: RateLimit, now: Time) -> bool {
-        self.next_start(limit, rate, now).since(now) <= max_backlog(rate)
+    fn has_token(&self, bucket: Bucket, rate: RateLimit, now: Time) -> bool {
+        self.next_start(bucket, rate, now).since(now) <= max_backlog(rate)
     }
 
     /// When the server of a limit would begin a request that arrives now.
-    fn next_start(&self, limit: Bucket, rate: RateLimit, now: Time) -> Time {
-        match self.busy_until.get(&limit) {
+    fn next_start(&self, bucket: Bucket, rate: RateLimit, now: Time) -> Time {
+        match self.busy_until.get(&bucket) {
             Some(&busy_until) => busy_until.max(now),
-            None if self.starts_exhausted(limit) => {
+            None if self.starts_exhausted(bucket) => {
                 (self.exhausted_at + max_backlog(rate)).max(now)
             }
             None => now,
         }
     }
 
-    fn starts_exhausted(&self, limit: Bucket) -> bool {
-        match limit {
-            Bucket::OfPartition(limit, _) => self.exhausted.of_partitions.contains(&limit),
-            Bucket::WritesPerKey(_) => self.exhausted.of_keys,
+    fn starts_exhausted(&self, bucket: Bucket) -> bool {
+        match bucket {
+            Bucket::Partition(limit, _) => self.exhausted.per_partition.contains(&limit),
+            Bucket::WritesPerKey(_) => self.exhausted.per_key,
         }
     }
 }
@@ -264,7 +264,7 @@ mod tests {
     /// One write per second and key: accepted at 0 s, rejected at 0.9 s, accepted at 1 s; another
     /// key at any time.
     #[test]
-    fn the_write_rate_of_each_key_is_limited() {
+    fn limits_write_rate_per_key() {
         let mut quota = quota("writes_per_key = '1/s'");
 
         assert!(quota.try_charge(KeyId(0), Write, at(0)));
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_is_one_period_of_requests() {
+    fn burst_size_equals_requests_per_period() {
         for (limit, burst) in [
             ("60/min", 60),
             ("6/s", 6),
@@ -289,7 +289,7 @@ mod tests {
 
     /// One request in two seconds: accepted at 0, 2 and 4 s, rejected just before.
     #[test]
-    fn quotas_may_be_below_one_request_per_second() {
+    fn supports_fractional_rates() {
         let mut quota = quota("requests = '0.5/s'");
 
         assert!(quota.try_charge(KeyId(0), Write, at(0)));

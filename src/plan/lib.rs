@@ -10,21 +10,21 @@
 //! wrong numbers. `benches/audit/` checks the results against closed forms, and `tuning.rs` has
 //! the constants.
 
+pub mod load_conditions;
 pub mod offered_load;
 mod run;
 mod sampling;
-pub mod situations;
 mod sizing;
-mod start;
+mod steady_state;
 mod tuning;
 mod work;
 mod worst_time;
 
-pub use run::{Refusal, RunOptions, RunPlan, Sampling, affordable_trials};
+pub use run::{PlanError, RunOptions, RunPlan, Sampling, affordable_trials};
 pub use sampling::{widest_strata, work_for_hedges};
 pub use sizing::{
-    IncidentTimes, Times, UNLIMITED_DURATION, choose_duration, has_timeline, needed_warmup,
+    IncidentTimes, TrialTimes, UNLIMITED_DURATION, choose_duration, has_timeline, required_warmup,
 };
-pub use start::StartPlan;
+pub use steady_state::StartPlan;
 pub use tuning::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, TURNOVERS};
 pub use worst_time::worst_midpoint;

@@ -4,8 +4,8 @@
 use std::cell::LazyCell;
 
 use edgelag_base::{Duration, KeyId, LocationIx, Probability, RngStream, StationIx};
-use edgelag_model::case::{Case, Namespace, Population, Stream};
-use edgelag_model::replication::{ExchangeKind, PossibleRoute, Route};
+use edgelag_model::case::{Case, ClientGroup, Namespace, TrafficStream};
+use edgelag_model::replication::{PossibleRoute, ReplicaOpKind, Route};
 use edgelag_model::station::{ServerRole, ServiceKind};
 use edgelag_model::workload::{ArrivalProcess, OpKind, Popularity};
 
@@ -32,7 +32,7 @@ pub struct OfferedLoad {
 impl OfferedLoad {
     /// A lower bound of the seconds of work. The work for misses and that for hits are not added,
     /// because the latter assumes that no read misses.
-    pub fn least_work(self) -> f64 {
+    pub fn lower_bound(self) -> f64 {
         self.uncached + self.misses.max(self.hits)
     }
 }
@@ -42,16 +42,16 @@ pub struct OfferedLoads {
     /// By station.
     pub stations: Vec<OfferedLoad>,
     /// By location: the bits per second that it sends to clients.
-    pub bits: Vec<f64>,
+    pub egress_bps: Vec<f64>,
 }
 
 /// Estimates the mean load of each station and link.
 pub fn estimate_loads(case: &Case) -> OfferedLoads {
     let mut loads = OfferedLoads {
         stations: vec![OfferedLoad::default(); case.stations.len()],
-        bits: vec![0.0; case.locations.len()],
+        egress_bps: vec![0.0; case.locations.len()],
     };
-    for clients in &case.populations {
+    for clients in &case.client_groups {
         for stream in &clients.streams {
             // Closed-loop clients wait for each response, so they cannot overload a server.
             if matches!(stream.process, ArrivalProcess::Closed { .. }) {
@@ -65,10 +65,15 @@ pub fn estimate_loads(case: &Case) -> OfferedLoads {
 }
 
 /// Adds the reads of a stream to the loads of its own location and of the replicas.
-fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut OfferedLoads) {
+fn add_read_load(
+    case: &Case,
+    clients: &ClientGroup,
+    stream: &TrafficStream,
+    loads: &mut OfferedLoads,
+) {
     let namespace = &case.namespaces[clients.namespace];
     let from = stream.location;
-    let reads = stream.per_second * stream.mix.share(OpKind::Read);
+    let reads = stream.per_second * stream.mix.fraction(OpKind::Read);
 
     let mut hits = 0.0;
     let mut uncached_reads = 0.0;
@@ -80,7 +85,7 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
         uncached_reads += reads;
     }
 
-    loads.bits[from] += 8.0 * reads * namespace.catalog.mean_size();
+    loads.egress_bps[from] += 8.0 * reads * namespace.catalog.mean_size();
     if let Some((station, seconds)) =
         mean_service(case, namespace, ServerRole::Edge, ServiceKind::Hit, from)
     {
@@ -88,8 +93,8 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
     }
 
     // Estimating the misses is slow, so it is done only if a replica has a service time.
-    let misses = LazyCell::new(|| reads * miss_share(case, clients, from));
-    for AskedReplica {
+    let misses = LazyCell::new(|| reads * min_miss_ratio(case, clients, from));
+    for QueriedReplica {
         at,
         requests_per_read,
     } in replicas_for_reads(namespace, from)
@@ -113,7 +118,12 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
 }
 
 /// Adds the writes of a stream to the loads of the replicas that store them.
-fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut OfferedLoads) {
+fn add_write_load(
+    case: &Case,
+    clients: &ClientGroup,
+    stream: &TrafficStream,
+    loads: &mut OfferedLoads,
+) {
     let namespace = &case.namespaces[clients.namespace];
     let Namespace {
         policy, placement, ..
@@ -135,25 +145,29 @@ fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mu
     let copies = policy.copies_per_key(placement);
     let is_at_coordinator = copies == 1 && policy.coordinator_stores();
     if !is_at_coordinator && (policy.reaches_all() || copies < placement.count()) {
-        let holders = placement.replicas().filter(|&it| !policy.is_arbiter(it));
-        let writes_per_replica = writes * f64::from(copies) / holders.clone().count() as f64;
-        for replica in holders {
+        let data_replicas = placement
+            .replicas()
+            .filter(|&replica| !policy.is_arbiter(replica));
+        let writes_per_replica = writes * f64::from(copies) / data_replicas.clone().count() as f64;
+        for replica in data_replicas {
             add_writes(placement.at[replica], writes_per_replica);
         }
     } else if policy.coordinator_stores() {
-        for PossibleRoute { route, share } in
-            policy.possible_routes(ExchangeKind::Write, stream.location, placement)
+        for PossibleRoute {
+            route,
+            fraction: share,
+        } in policy.possible_routes(ReplicaOpKind::Write, stream.location, placement)
         {
             add_writes(route.coordinator(), writes * share);
         }
     }
 }
 
-fn imbalance(case: &Case, station: StationIx, clients: &Population, kind: OpKind) -> f64 {
-    let usual = case.namespaces[clients.namespace].catalog.popularity();
+fn imbalance(case: &Case, station: StationIx, clients: &ClientGroup, kind: OpKind) -> f64 {
+    let default_popularity = case.namespaces[clients.namespace].catalog.popularity();
     let popularity = clients
         .keys_for(kind)
-        .map_or(usual, |keys| &keys.popularity);
+        .map_or(default_popularity, |keys| &keys.popularity);
     case.stations[station].sharding.imbalance(popularity)
 }
 
@@ -179,7 +193,7 @@ pub fn mean_read_seconds(case: &Case, namespace: &Namespace, at: LocationIx) -> 
 ///
 /// Returns 0 if there is no edge cache. Also returns 0 where the formula does not apply: with
 /// write-through, with further tiers of caches, and if the clients have their own keys or a trace.
-fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
+fn min_miss_ratio(case: &Case, clients: &ClientGroup, at: LocationIx) -> f64 {
     let namespace = &case.namespaces[clients.namespace];
     let Some(edge) = &namespace.edge else {
         return 0.0;
@@ -194,10 +208,10 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
         .clients(clients.namespace)
         .flat_map(|clients| &clients.streams)
         .filter(|stream| stream.location == at)
-        .map(Stream::reads_per_second)
+        .map(TrafficStream::reads_per_second)
         .sum();
 
-    share_of_renewals(
+    ttl_miss_ratio(
         namespace.catalog.popularity(),
         reads,
         edge.lifetimes().mean_fresh,
@@ -206,26 +220,29 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
 
 /// The share of `reads` per second that miss, if each miss keeps its key for a `ttl`. For a key
 /// with r reads per second, it is 1 / (1 + r × TTL).
-pub fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Duration) -> f64 {
-    popularity.mean_over_requests(|_, fraction| 1.0 / (1.0 + reads * fraction * ttl.as_secs_f64()))
+pub fn ttl_miss_ratio(popularity: &Popularity, read_rate: f64, ttl: Duration) -> f64 {
+    popularity
+        .mean_over_requests(|_, fraction| 1.0 / (1.0 + read_rate * fraction * ttl.as_secs_f64()))
 }
 
 /// A replica that serves reads.
-pub struct AskedReplica {
+pub struct QueriedReplica {
     pub at: LocationIx,
     /// The mean number of requests that it receives for each read.
     pub requests_per_read: f64,
 }
 
 /// The replicas that serve the reads from a location.
-fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<AskedReplica> {
+fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<QueriedReplica> {
     let Namespace {
         policy, placement, ..
     } = namespace;
 
     let mut replicas = Vec::new();
-    for PossibleRoute { route, share } in
-        policy.possible_routes(ExchangeKind::Read, from, placement)
+    for PossibleRoute {
+        route,
+        fraction: share,
+    } in policy.possible_routes(ReplicaOpKind::Read, from, placement)
     {
         for mut replica in replicas_on_route(namespace, route) {
             replica.requests_per_read *= share;
@@ -236,27 +253,27 @@ fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<AskedRepli
 }
 
 /// The replicas that serve the reads on one route.
-pub fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<AskedReplica> {
+pub fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<QueriedReplica> {
     if route.serving_replica().is_some() {
-        return vec![AskedReplica {
+        return vec![QueriedReplica {
             at: route.coordinator(),
             requests_per_read: 1.0,
         }];
     }
 
     // The policy may choose replicas by key or at random, so average over many reads.
-    let mut replicas: Vec<AskedReplica> = namespace
+    let mut replicas: Vec<QueriedReplica> = namespace
         .placement
         .at
         .iter()
-        .map(|&at| AskedReplica {
+        .map(|&at| QueriedReplica {
             at,
             requests_per_read: 0.0,
         })
         .collect();
     for draw in 0..REPLICA_DRAWS {
         let read = route.for_request(KeyId(draw), RngStream::for_trial(0, draw));
-        read.for_each_asked(|replica| {
+        read.for_each_queried(|replica| {
             replicas[replica].requests_per_read += 1.0 / f64::from(REPLICA_DRAWS);
         });
     }

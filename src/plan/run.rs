@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use edgelag_model::case::{Case, Rounds, Sample, SamplingObstacle};
+use edgelag_model::case::{Case, Rounds, SamplingObstacle, SamplingPlan};
 
 use crate::sampling::queues::QueueForecast;
 use crate::sampling::{self};
-use crate::sizing::{has_timeline, is_sampled_early};
+use crate::sizing::{has_timeline, prefers_sampling};
 use crate::tuning::{
-    BUDGET, BUSY_QUEUE_OPERATIONS, DEFAULT_OPERATIONS, FIRST_SHARE, MAX_FIRST_TRIALS,
+    BUDGET, BUSY_QUEUE_OPERATIONS, DEFAULT_OPERATIONS, FIRST_ROUND_FRACTION, MAX_FIRST_TRIALS,
     MAX_OPERATIONS, MAX_UNDERESTIMATE, MIN_FIRST_TRIALS, PILOT_TRIALS, SAMPLED_ABOVE,
-    SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE, STALL_BUDGETS,
+    SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE, STALL_BUDGET_FACTOR,
 };
-use crate::work::{counted_work, estimate_events};
+use crate::work::{estimate_events, measured_work};
 
 /// What the user has decided about the size of a run.
 #[derive(Clone, Copy, Debug)]
@@ -23,7 +23,7 @@ pub struct RunOptions {
     /// A positive factor on the default budget.
     pub effort: f64,
     /// Whether edgelag chose the trial length.
-    pub is_self_sized: bool,
+    pub is_auto_sized: bool,
 }
 
 /// Whether trials simulate only part of the traffic.
@@ -38,7 +38,7 @@ pub enum Sampling {
 
 /// Why a case can't run with the given options.
 #[derive(Debug)]
-pub enum Refusal {
+pub enum PlanError {
     /// The options ask for a sample, but its results would be wrong.
     CannotSample(SamplingObstacle),
     /// Even the first round is far over budget.
@@ -48,7 +48,7 @@ pub enum Refusal {
 /// What a case's trials simulate, and how many of them may run.
 #[derive(Debug)]
 pub struct RunPlan {
-    sample: Option<Arc<Sample>>,
+    sample: Option<Arc<SamplingPlan>>,
     rounds: Rounds,
 }
 
@@ -56,8 +56,8 @@ impl RunPlan {
     /// Plans the run of a valid case whose [`StartPlan`](crate::StartPlan) has been applied.
     ///
     /// # Errors
-    /// Returns a [`Refusal`] if no plan satisfies the options.
-    pub fn new(case: &Case, options: RunOptions) -> Result<RunPlan, Refusal> {
+    /// Returns a [`PlanError`] if no plan satisfies the options.
+    pub fn new(case: &Case, options: RunOptions) -> Result<RunPlan, PlanError> {
         let size = sample_size(case, options)?;
         let sample = size
             .and_then(|operations| sampling::plan(case, operations))
@@ -71,17 +71,18 @@ impl RunPlan {
 
         let events = estimate_events(case, sample.as_deref());
         let affordable = budget(case) / events;
-        let first = ((FIRST_SHARE * affordable) as u32).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS);
+        let first_round =
+            ((FIRST_ROUND_FRACTION * affordable) as u32).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS);
 
-        let effort = f64::from(first) * events / (max_overdraft(case) * BUDGET);
-        if options.is_self_sized && effort > options.effort.max(1.0) {
-            return Err(Refusal::OverBudget {
-                needed_effort: effort.ceil(),
+        let needed_effort = f64::from(first_round) * events / (max_overdraft(case) * BUDGET);
+        if options.is_auto_sized && needed_effort > options.effort.max(1.0) {
+            return Err(PlanError::OverBudget {
+                needed_effort: needed_effort.ceil(),
             });
         }
-        let mut rounds = Rounds::growing(first, affordable, options.effort);
+        let mut rounds = Rounds::growing(first_round, affordable, options.effort);
         let may_exceed_budget =
-            MAX_UNDERESTIMATE * f64::from(first) > options.effort.max(1.0) * affordable;
+            MAX_UNDERESTIMATE * f64::from(first_round) > options.effort.max(1.0) * affordable;
         if may_exceed_budget && !needs_full_incidents(case) {
             rounds = rounds.with_pilot(PILOT_TRIALS);
         }
@@ -96,15 +97,15 @@ impl RunPlan {
 }
 
 /// Returns the operations per sampled trial, or `None` to simulate all traffic.
-fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, Refusal> {
+fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanError> {
     match options.sampling {
         Sampling::Off => Ok(None),
         Sampling::Operations(operations) => match case.sampling_obstacle() {
-            Some(obstacle) => Err(Refusal::CannotSample(obstacle)),
+            Some(obstacle) => Err(PlanError::CannotSample(obstacle)),
             None => Ok(Some(operations as f64)),
         },
         Sampling::Automatic => {
-            let (sampled_above, operations) = if options.is_self_sized && is_sampled_early(case) {
+            let (cutoff, operations) = if options.is_auto_sized && prefers_sampling(case) {
                 let scale = if has_scarce_writes(case) {
                     SCARCE_WRITES_SCALE
                 } else {
@@ -119,16 +120,16 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, Refusal>
                 } else {
                     DEFAULT_OPERATIONS
                 };
-                (largest_full_trial(case, queues, options), operations)
+                (max_unsampled_operations(case, queues, options), operations)
             };
-            let is_large = case.operations() > sampled_above;
+            let is_large = case.operations() > cutoff;
             Ok((is_large && case.sampling_obstacle().is_none()).then_some(operations))
         }
     }
 }
 
 /// The operations above which a case is sampled, although simulating all keys would tell more.
-fn largest_full_trial(case: &Case, queues: QueueForecast, options: RunOptions) -> f64 {
+fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: RunOptions) -> f64 {
     /// This many are worth the wait if a sample would leave most metrics inconclusive.
     const LAST_RESORT: f64 = 2e7;
 
@@ -143,7 +144,7 @@ fn largest_full_trial(case: &Case, queues: QueueForecast, options: RunOptions) -
     };
 
     let effort = options.effort.max(1.0);
-    match (queues != QueueForecast::Unknown, options.is_self_sized) {
+    match (queues != QueueForecast::Unknown, options.is_auto_sized) {
         (true, true) => effort * within_budgets(0.5),
         (true, false) => effort * SAMPLED_ABOVE,
         (false, true) => effort * LAST_RESORT.min(within_budgets(max_overdraft(case))),
@@ -163,7 +164,7 @@ fn has_scarce_writes(case: &Case) -> bool {
 
 /// Returns how many trials fit into the default budget, if each one handles this many events.
 pub fn affordable_trials(case: &Case, events_per_trial: f64) -> f64 {
-    budget(case) / counted_work(case, events_per_trial)
+    budget(case) / measured_work(case, events_per_trial)
 }
 
 fn budget(case: &Case) -> f64 {
@@ -171,7 +172,7 @@ fn budget(case: &Case) -> f64 {
         .limited_stations()
         .any(|(station, _)| case.stations[station].stall().is_some());
     if has_stalls {
-        STALL_BUDGETS * BUDGET
+        STALL_BUDGET_FACTOR * BUDGET
     } else {
         BUDGET
     }

@@ -5,15 +5,15 @@
 //! simulated.
 
 use edgelag_base::{Duration, Time};
-use edgelag_model::case::{Case, Population};
-use edgelag_model::faults::{Fault, Schedule};
+use edgelag_model::case::{Case, ClientGroup};
+use edgelag_model::faults::{Fault, FaultSchedule};
 use edgelag_model::station::StationSpec;
 
-use crate::sampling::least_operations;
+use crate::sampling::min_operations;
 use crate::sampling::queues::QueueForecast;
-use crate::start::{backlog_factor, time_scale, warmup_of_traces};
+use crate::steady_state::{backlog_factor, time_scale, trace_warmup};
 use crate::tuning::{
-    MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, WANTED_FAULTS, WANTED_OPERATIONS,
+    MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, TARGET_FAULTS, TARGET_OPERATIONS,
 };
 
 /// A century, which stands in for a case's duration until [`choose_duration`] has picked one.
@@ -25,14 +25,14 @@ const DAY: f64 = 86_400.0;
 
 /// The time axis of a trial.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Times {
+pub struct TrialTimes {
     pub warmup: Duration,
     pub duration: Duration,
 }
 
-impl Times {
-    pub fn from_case(case: &Case) -> Times {
-        Times {
+impl TrialTimes {
+    pub fn from_case(case: &Case) -> TrialTimes {
+        TrialTimes {
             warmup: case.warmup.since(Time::ZERO),
             duration: case.duration.since(Time::ZERO),
         }
@@ -40,8 +40,8 @@ impl Times {
 
     /// Times that are long enough for both.
     #[must_use]
-    pub fn max(self, other: Times) -> Times {
-        Times {
+    pub fn max(self, other: TrialTimes) -> TrialTimes {
+        TrialTimes {
             warmup: self.warmup.max(other.warmup),
             duration: self.duration.max(other.duration),
         }
@@ -51,16 +51,16 @@ impl Times {
 /// Whether it matters when something happens in a trial. Such cases get more trials instead of
 /// longer ones, and can only be compared over the same time.
 pub fn has_timeline(case: &Case) -> bool {
-    let has_trace = case.populations.iter().any(|it| it.trace.is_some());
+    let has_trace = case.client_groups.iter().any(|group| group.trace.is_some());
     has_trace || case.has_daily_curve() || case.has_incidents()
 }
 
 /// The warm-up that a case needs. Only traces need any; other clients start before time zero.
-pub fn needed_warmup(case: &Case) -> Duration {
+pub fn required_warmup(case: &Case) -> Duration {
     if case.starts_cold {
         Duration::ZERO
     } else {
-        warmup_of_traces(case)
+        trace_warmup(case)
     }
 }
 
@@ -78,12 +78,15 @@ pub fn choose_duration(case: &Case, incidents: &[IncidentTimes], warmup: Duratio
     let scale = time_scale(case).as_secs_f64();
     let warmup = warmup.as_secs_f64();
 
-    let traces = case.populations.iter().filter_map(|it| it.trace.as_ref());
-    if let Some(last_row) = traces.map(|trace| trace.counts.last).max() {
+    let traces = case
+        .client_groups
+        .iter()
+        .filter_map(|group| group.trace.as_ref());
+    if let Some(last_row) = traces.map(|trace| trace.counts.last_replayed_at).max() {
         return from_seconds(last_row.as_secs_f64().floor() + 1.0);
     }
 
-    let mut end = end_of_incidents(case, incidents, warmup, scale);
+    let mut end = recovery_end(case, incidents, warmup, scale);
     if case.has_daily_curve() {
         end = warmup + DAY * ((end - warmup) / DAY).ceil().max(1.0);
     } else if end == 0.0 {
@@ -95,13 +98,14 @@ pub fn choose_duration(case: &Case, incidents: &[IncidentTimes], warmup: Duratio
 /// The measured seconds of a case in which all times are alike.
 fn steady_duration(case: &Case, scale: f64) -> f64 {
     let rate: f64 = case
-        .populations
+        .client_groups
         .iter()
-        .map(Population::operations_per_second)
+        .map(ClientGroup::operations_per_second)
         .sum();
 
     let loops = case.closed_loops();
-    let of_loops = (MIN_CYCLES * loops.longest_response).min(MAX_OPERATIONS / loops.highest_rate);
+    let closed_loop_seconds =
+        (MIN_CYCLES * loops.longest_response).min(MAX_OPERATIONS / loops.highest_rate);
 
     let stalls = case.stations.iter().filter_map(StationSpec::stall);
     let operations = stalls
@@ -109,46 +113,49 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
         .fold(MIN_OPERATIONS, f64::max);
 
     // Measuring for less than the time scale would waste most of the work on settling.
-    let shortest = scale.max(operations / rate).max(of_loops).max(1.0);
+    let min_seconds = scale
+        .max(operations / rate)
+        .max(closed_loop_seconds)
+        .max(1.0);
 
-    let mut wanted = time_for_rare_events(case).min(longest_seconds(case));
-    if !is_sampled_early(case) {
-        wanted = wanted.min(MAX_OPERATIONS / rate);
+    let mut seconds = time_for_rare_events(case).min(max_trial_seconds(case));
+    if !prefers_sampling(case) {
+        seconds = seconds.min(MAX_OPERATIONS / rate);
     } else if !case.may_sample_time() {
         // The work of such a sample still grows with the duration.
-        while wanted > shortest.max(MAX_OPERATIONS / rate)
-            && least_operations(case, wanted) > MAX_OPERATIONS
+        while seconds > min_seconds.max(MAX_OPERATIONS / rate)
+            && min_operations(case, seconds) > MAX_OPERATIONS
         {
-            wanted /= 2.0;
+            seconds /= 2.0;
         }
     }
-    wanted.max(shortest).min(longest_seconds(case))
+    seconds.max(min_seconds).min(max_trial_seconds(case))
 }
 
 /// Returns the seconds in which every namespace, flow, and random fault has enough events.
 fn time_for_rare_events(case: &Case) -> f64 {
     let mut rates = Vec::new();
     for index in case.namespace_indices() {
-        rates.push(case.clients(index).map(Population::reads_per_second).sum());
+        rates.push(case.clients(index).map(ClientGroup::reads_per_second).sum());
         rates.push(
             case.effective_write_rate(index)
                 .unwrap_or(case.write_rate(index)),
         );
     }
     for flow in case.flows.iter().filter(|flow| flow.has_reads()) {
-        rates.push(case.populations[flow.steps[0].population].operations_per_second());
+        rates.push(case.client_groups[flow.steps[0].client_group].operations_per_second());
     }
-    let slowest = rates
+    let min_rate = rates
         .into_iter()
         .filter(|&rate| rate > 0.0)
         .fold(f64::INFINITY, f64::min);
 
-    let mut seconds = WANTED_OPERATIONS / slowest;
+    let mut seconds = TARGET_OPERATIONS / min_rate;
 
     for fault in &case.faults {
-        if let Schedule::Drawn { rate, duration } = &fault.schedule {
+        if let FaultSchedule::Random { rate, duration } = &fault.schedule {
             let cycle = 1.0 / rate.as_per_second() + duration.median().as_secs_f64();
-            seconds = seconds.max(WANTED_FAULTS * cycle);
+            seconds = seconds.max(TARGET_FAULTS * cycle);
         }
     }
 
@@ -156,10 +163,10 @@ fn time_for_rare_events(case: &Case) -> f64 {
 }
 
 /// Returns the longest trial in which no random fault exceeds its limit, even after rounding up.
-fn longest_seconds(case: &Case) -> f64 {
+fn max_trial_seconds(case: &Case) -> f64 {
     let mut seconds = MAX_SETTLING_TIME.as_secs_f64();
     for fault in &case.faults {
-        if let Schedule::Drawn { rate, .. } = &fault.schedule {
+        if let FaultSchedule::Random { rate, .. } = &fault.schedule {
             seconds = seconds.min(0.25 * Fault::MAX_OCCURRENCES / rate.as_per_second());
         }
     }
@@ -168,16 +175,16 @@ fn longest_seconds(case: &Case) -> f64 {
 
 /// Whether a sample is used as soon as it saves work. With queues and quotas, simulating
 /// all keys tells more, unless that would meet hardly any write.
-pub(crate) fn is_sampled_early(case: &Case) -> bool {
+pub(crate) fn prefers_sampling(case: &Case) -> bool {
     let rate: f64 = case
-        .populations
+        .client_groups
         .iter()
-        .map(Population::operations_per_second)
+        .map(ClientGroup::operations_per_second)
         .sum();
     let has_rare_writes = || {
         let mut writes = case
             .namespace_indices()
-            .filter_map(|it| case.effective_write_rate(it));
+            .filter_map(|index| case.effective_write_rate(index));
         writes.any(|writes| writes * MAX_OPERATIONS < rate)
     };
 
@@ -191,35 +198,35 @@ pub(crate) fn is_sampled_early(case: &Case) -> bool {
 }
 
 /// The second by which all incidents and the recovery from them are over; 0 without incidents.
-fn end_of_incidents(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f64) -> f64 {
+fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f64) -> f64 {
     /// The least time to watch the system before and after an incident, in seconds.
-    const MIN_CALM: f64 = 30.0;
+    const MIN_PADDING: f64 = 30.0;
     /// A recovery is followed for at most this many times the length of its incident.
-    const MAX_RECOVERY: f64 = 5.0;
+    const MAX_RECOVERY_RATIO: f64 = 5.0;
 
     // A peak adds to the load of servers, and a fault may stop them.
-    let of_peaks = backlog_factor(case, |load| case.highest_factor() * load - 1.0);
-    let of_faults = if case.faults.is_empty() {
+    let peak_backlog = backlog_factor(case, |load| case.max_peak_factor() * load - 1.0);
+    let fault_backlog = if case.faults.is_empty() {
         0.0
     } else {
         backlog_factor(case, |load| load)
     };
-    let backlog = of_peaks.max(of_faults);
+    let backlog = peak_backlog.max(fault_backlog);
 
     let mut end: f64 = 0.0;
     for &IncidentTimes { start, length } in incidents {
         let start = start.map(Duration::as_secs_f64);
         let Some(length) = length.map(Duration::as_secs_f64) else {
             // It lasts until the end of the trial, or it is the steady state.
-            let lasting = |start: f64| start.max(warmup) + start.max(2.0 * (scale + MIN_CALM));
-            end = end.max(start.map_or(0.0, lasting));
+            let trial_end = |start: f64| start.max(warmup) + start.max(2.0 * (scale + MIN_PADDING));
+            end = end.max(start.map_or(0.0, trial_end));
             continue;
         };
 
-        let calm = MIN_CALM.max(length / 2.0) + scale.min(MAX_RECOVERY * length);
-        let calm = calm + backlog * length;
-        let start = start.unwrap_or(warmup + calm);
-        end = end.max(warmup.max(start + length) + calm);
+        let padding = MIN_PADDING.max(length / 2.0) + scale.min(MAX_RECOVERY_RATIO * length);
+        let padding = padding + backlog * length;
+        let start = start.unwrap_or(warmup + padding);
+        end = end.max(warmup.max(start + length) + padding);
     }
     end
 }
@@ -228,10 +235,10 @@ fn end_of_incidents(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale
 fn round_up(seconds: f64) -> f64 {
     const STEPS: [f64; 7] = [1.0, 2.0, 3.0, 5.0, 10.0, 20.0, 30.0];
 
-    let mut round = [1.0, MINUTE, HOUR]
+    let mut candidates = [1.0, MINUTE, HOUR]
         .into_iter()
         .flat_map(|unit| STEPS.map(|step| step * unit));
-    round
+    candidates
         .find(|&time| time >= seconds && time < DAY)
         .unwrap_or(DAY * (seconds / DAY).ceil())
 }

@@ -13,10 +13,10 @@ pub(crate) const BUDGET: f64 = 1.5e8;
 
 /// The factor on the budget if rare stalls dominate a queue. Each stall is one observation, and a
 /// tail percentile needs about twenty.
-pub(crate) const STALL_BUDGETS: f64 = 1.5;
+pub(crate) const STALL_BUDGET_FACTOR: f64 = 1.5;
 
 /// The part of the budget that the first round takes, so that easy questions finish soon.
-pub(crate) const FIRST_SHARE: f64 = 1.0 / 32.0;
+pub(crate) const FIRST_ROUND_FRACTION: f64 = 1.0 / 32.0;
 
 /// The limits of the number of trials in the first round.
 pub(crate) const MIN_FIRST_TRIALS: u32 = 4;
@@ -39,8 +39,8 @@ pub(crate) const MIN_OPERATIONS: f64 = 15_000.0;
 
 /// The operations of each kind and the random faults that a trial should have, so that trials
 /// resemble one another.
-pub(crate) const WANTED_OPERATIONS: f64 = 20.0;
-pub(crate) const WANTED_FAULTS: f64 = 3.0;
+pub(crate) const TARGET_OPERATIONS: f64 = 20.0;
+pub(crate) const TARGET_FAULTS: f64 = 3.0;
 
 /// The clients of a closed loop all start at once. After this many requests each, that is
 /// negligible.
@@ -52,7 +52,7 @@ pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
 // Warm-up
 //
 // `benches/audit/length.py` compares default runs with trials eight times as long. See also
-// `every_slow_setting_has_settled_before_the_measurement` in `tests/it/sizing.rs`.
+// `warmup_covers_slow_settings` in `tests/it/sizing.rs`.
 
 /// Time after which the lag of replicas has usually reached its long-run distribution.
 pub(crate) const LAG_SETTLING_TIME: Duration = Duration::from_secs(1);
@@ -62,7 +62,7 @@ pub(crate) const LAG_SETTLING_TIME: Duration = Duration::from_secs(1);
 pub const TURNOVERS: f64 = 2.0;
 
 /// Caches are full once at most this share of reads is the first read of its key.
-pub(crate) const MAX_FIRST_READS: f64 = 1e-6;
+pub(crate) const MAX_COMPULSORY_MISS_RATE: f64 = 1e-6;
 
 /// After this many mean times between events, less than 1% of a start is left.
 pub(crate) const RELAXATION_TIMES: f64 = 5.0;
@@ -87,18 +87,18 @@ pub(crate) const MIN_MARGIN: Duration = Duration::from_secs(1);
 
 /// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. This many
 /// of them are in a margin, and twice as many in a window, which makes the error at most 1%.
-pub(crate) const WRITES_AT_THE_LIMIT: f64 = 25.0;
+pub(crate) const THROTTLED_WRITES_PER_MARGIN: f64 = 25.0;
 
 /// After an incident, at least this many margins are simulated in full. Caches that were refilled
 /// together need some lifetimes to fall out of step.
-pub(crate) const MARGINS_TO_RECOVER: u64 = 3;
+pub(crate) const RECOVERY_MARGINS: u64 = 3;
 
 /// If the rate follows the day, no period is longer than two hours, or than one slice.
-pub(crate) const LONGEST_DAILY_PERIOD: Duration = Duration::from_secs(2 * 3_600);
+pub(crate) const MAX_DAILY_PERIOD: Duration = Duration::from_secs(2 * 3_600);
 
 /// At least this many entries of the widest strata fit into each queue of a cache. With fewer, the
 /// time until an eviction varies too much: with 100, the p99 of staleness was 3.5% too long.
-pub(crate) const ENTRIES_OF_A_QUEUE: f64 = 200.0;
+pub(crate) const MIN_ENTRIES_PER_QUEUE: f64 = 200.0;
 
 /// The work of a sampled trial with busy queues. It sends about 50,000 requests through each of
 /// them during an incident, which gives the load to within half a percent.
@@ -106,7 +106,7 @@ pub(crate) const BUSY_QUEUE_OPERATIONS: f64 = 600_000.0;
 
 /// Whoever hedges by a quantile does not hedge the first 100 reads. With this many operations,
 /// those are 1% of the reads.
-pub(crate) const OPERATIONS_OF_A_HEDGER: f64 = 20_000.0;
+pub(crate) const OPERATIONS_PER_HEDGER: f64 = 20_000.0;
 
 /// A time in which this many reads are expected passes without one in 2 of 10⁹ cases.
 pub(crate) const READS_TO_STAY_CACHED: f64 = 20.0;
@@ -126,7 +126,7 @@ pub const DEFAULT_OPERATIONS: f64 = 1e6;
 pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
 
 /// A shorter window is not worth its few operations unless it saves this factor of the work.
-pub(crate) const LEAST_SAVING: f64 = 1.25;
+pub(crate) const MIN_SPEEDUP: f64 = 1.25;
 
 /// With fewer writes that matter in a trial, it pays to give rare ones windows of their own.
 pub(crate) const FEW_WRITES: f64 = 10.0;
@@ -138,18 +138,18 @@ pub(crate) const SCARCE_WRITES_SCALE: f64 = 0.15;
 pub(crate) const MIN_STRATA: u32 = 64;
 
 /// The thinned reads of a hot key take this share of the operations of a trial.
-pub(crate) const SHARE_OF_A_HOT_KEY: f64 = 1.0 / 200.0;
+pub(crate) const HOT_KEY_FRACTION: f64 = 1.0 / 200.0;
 
 /// If there are few keys, their thinned reads take this share together. It must be well below the
 /// half that a schedule may take, or none with thinned reads would be affordable.
-pub(crate) const SHARE_OF_ALL_KEYS: f64 = 0.2;
+pub(crate) const ALL_KEYS_FRACTION: f64 = 0.2;
 
 /// Thinning leaves at least this many reads for each entry of a cache, since its fetch is
 /// simulated anyway.
-pub(crate) const READS_OF_AN_ENTRY: f64 = 2.0;
+pub(crate) const MIN_READS_PER_ENTRY: f64 = 2.0;
 
 /// The work of a fetch, as a multiple of that of a hit.
-pub(crate) const WORK_OF_A_FETCH: f64 = 2.0;
+pub(crate) const FETCH_COST: f64 = 2.0;
 
 /// The variance of "a read is stale" that all reads of a key share, because they depend on the same
 /// writes. It is at most a quarter.
@@ -157,4 +157,4 @@ pub(crate) const SHARED_VARIANCE: f64 = 0.1;
 
 /// Writes have metrics of their own, however rare they are. Their relative error counts this much
 /// beside that of reads.
-pub(crate) const IMPORTANCE_OF_WRITES: f64 = 0.1;
+pub(crate) const WRITE_ERROR_WEIGHT: f64 = 0.1;

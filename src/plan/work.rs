@@ -1,19 +1,19 @@
 //! Estimates the CPU cost of one trial.
 
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{Case, Population, Sample};
+use edgelag_model::case::{Case, ClientGroup, SamplingPlan};
 
 /// The approximate work of one trial, in events. It follows from the scenario alone, so a
 /// budget in this unit gives the same results on any machine.
 ///
 /// The weights were fitted to CPU times; an event takes about 0.1 µs.
-pub(crate) fn estimate_events(case: &Case, sample: Option<&Sample>) -> f64 {
+pub(crate) fn estimate_events(case: &Case, sample: Option<&SamplingPlan>) -> f64 {
     /// A message with the work that it causes.
     const PER_MESSAGE: f64 = 4.0;
 
     let mut operations = 0.0;
     let mut messages = 0.0;
-    for clients in &case.populations {
+    for clients in &case.client_groups {
         let namespace = &case.namespaces[clients.namespace];
         let replicas = f64::from(namespace.placement.count());
         let writes = clients.writes_per_second();
@@ -29,16 +29,16 @@ pub(crate) fn estimate_events(case: &Case, sample: Option<&Sample>) -> f64 {
         2.0
     };
     let per_operation = per_read + PER_MESSAGE * messages / operations.max(f64::MIN_POSITIVE);
-    let simulated = sample.map_or_else(|| case.operations(), |sample| sample.operations);
+    let simulated_ops = sample.map_or_else(|| case.operations(), |sample| sample.operations);
 
-    let of_closed_loops = case.closed_loops().lowest_rate * case.duration.as_secs_f64();
-    queue_overhead(case, sample) * per_operation * (simulated + of_closed_loops)
-        + 2.0 * PER_MESSAGE * simulated_polls(case, simulated)
+    let closed_loop_ops = case.closed_loops().lowest_rate * case.duration.as_secs_f64();
+    queue_overhead(case, sample) * per_operation * (simulated_ops + closed_loop_ops)
+        + 2.0 * PER_MESSAGE * simulated_polls(case, simulated_ops)
         + overhead(case)
 }
 
 /// Converts the events that a trial really handled to the unit of [`estimate_events`].
-pub(crate) fn counted_work(case: &Case, events: f64) -> f64 {
+pub(crate) fn measured_work(case: &Case, events: f64) -> f64 {
     /// Drawing a key and setting up its state.
     const PER_SAMPLED_KEY: f64 = 20.0;
 
@@ -52,7 +52,7 @@ pub(crate) fn counted_work(case: &Case, events: f64) -> f64 {
 }
 
 /// Sampled queues about double the cost of an event.
-fn queue_overhead(case: &Case, sample: Option<&Sample>) -> f64 {
+fn queue_overhead(case: &Case, sample: Option<&SamplingPlan>) -> f64 {
     if sample.is_some() && case.has_queues() {
         2.0
     } else {
@@ -63,19 +63,19 @@ fn queue_overhead(case: &Case, sample: Option<&Sample>) -> f64 {
 /// Returns the work to set up, save, and analyze a trial.
 fn overhead(case: &Case) -> f64 {
     /// For the counters of one namespace at one location.
-    const PER_TALLY: f64 = 4_000.0;
+    const PER_COUNTER_SET: f64 = 4_000.0;
 
-    PER_TALLY * ((case.locations.len() + 1) * case.namespaces.len()) as f64
+    PER_COUNTER_SET * ((case.locations.len() + 1) * case.namespaces.len()) as f64
 }
 
 /// An upper estimate of the fetches that `refresh_every` causes in a trial of `simulated`
 /// operations.
-fn simulated_polls(case: &Case, simulated: f64) -> f64 {
+fn simulated_polls(case: &Case, simulated_ops: f64) -> f64 {
     let mut polls = 0.0;
     for index in case.namespace_indices() {
         let namespace = &case.namespaces[index];
-        let seconds = case.duration.since(namespace.begins).as_secs_f64();
-        let rates = case.clients(index).map(Population::operations_per_second);
+        let seconds = case.duration.since(namespace.starts_at).as_secs_f64();
+        let rates = case.clients(index).map(ClientGroup::operations_per_second);
         let operations = seconds * rates.sum::<f64>();
 
         for tier in Tier::ALL {
@@ -87,11 +87,11 @@ fn simulated_polls(case: &Case, simulated: f64) -> f64 {
             };
 
             let caches = namespace.visibility.readers.len() as f64 * f64::from(rules.sub_caches);
-            let limit = namespace.own_limited_caches(tier);
+            let limit = namespace.dedicated_limited_caches(tier);
             let keys = namespace.catalog.count() as f64;
             let entries = caches * limit.map_or(keys, |limit| limit.entries.min(keys));
             polls += entries.min(operations) * seconds / interval.as_secs_f64();
         }
     }
-    polls * simulated / case.operations().max(1.0)
+    polls * simulated_ops / case.operations().max(1.0)
 }

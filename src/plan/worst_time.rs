@@ -4,18 +4,18 @@
 //! local afternoon. A plan has to hold at the second time.
 
 use edgelag_base::{Duration, LocationIx, Time};
-use edgelag_model::case::{Case, Incident, Stream};
+use edgelag_model::case::{Case, Incident, TrafficStream};
 use edgelag_model::faults::Fault;
 
+use crate::load_conditions::{at_time, during_fault, worst_slowdown};
 use crate::offered_load::estimate_loads;
-use crate::situations::{at_time, during_fault, worst_slowdown};
 
 const STEP: Duration = Duration::from_secs(1_800);
 const STEPS_PER_DAY: u32 = 48;
 
 /// How much incidents hurt at some time. The first field matters most.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Default)]
-struct Damage {
+struct Impact {
     /// The highest utilization among the machines that get more load.
     utilization: f64,
     /// Operations per second that start at or next to a fault.
@@ -32,29 +32,31 @@ pub fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<T
     }
 
     // One step on each side leaves room for a baseline and a recovery.
-    let allowed =
+    let valid_range =
         case.warmup + STEP + length.half()..case.duration.earlier_by(STEP + length.half());
-    let (moved, fixed): (Vec<Incident>, _) = case
+    let (movable_incidents, fixed_incidents): (Vec<Incident>, _) = case
         .incidents()
         .into_iter()
         .partition(|incident| names.contains(&incident.name.as_str()));
-    let fixed_periods = fixed
+    let fixed_periods = fixed_incidents
         .iter()
         .filter_map(|incident| incident.periods().first());
     let candidates = (0..STEPS_PER_DAY)
-        .map(|step| allowed.start + STEP * step)
+        .map(|step| valid_range.start + STEP * step)
         .chain(fixed_periods.map(|period| period.start + period.end.since(period.start).half()))
-        .filter(|time| allowed.contains(time));
+        .filter(|time| valid_range.contains(time));
 
     let (faults, other_faults): (Vec<&Fault>, _) = case
         .faults
         .iter()
         .partition(|fault| names.contains(&fault.name.as_str()));
-    let has_peak = moved.iter().any(|incident| incident.kind.is_peak());
-    let baseline = without_traffic_of(case, names);
+    let has_peak = movable_incidents
+        .iter()
+        .any(|incident| incident.kind.is_peak());
+    let baseline = without_peaks(case, names);
 
-    let mut worst = None;
-    let mut most = Damage::default();
+    let mut worst_time = None;
+    let mut max_impact = Impact::default();
     for time in candidates {
         let mut ongoing = other_faults.clone();
         ongoing.retain(|fault| {
@@ -63,17 +65,17 @@ pub fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<T
                 .fixed_period()
                 .is_some_and(|period| period.contains(&time))
         });
-        let damage = Damage::new(at_time(&baseline, Some(time)), &faults, &ongoing, has_peak);
-        if damage > most {
-            (worst, most) = (Some(time), damage);
+        let impact = Impact::new(at_time(&baseline, Some(time)), &faults, &ongoing, has_peak);
+        if impact > max_impact {
+            (worst_time, max_impact) = (Some(time), impact);
         }
     }
-    worst
+    worst_time
 }
 
 /// Removes the named peaks and flash crowds, which are still at provisional times.
-fn without_traffic_of(case: &Case, names: &[&str]) -> Case {
-    let is_named = |stream: &Stream| {
+fn without_peaks(case: &Case, names: &[&str]) -> Case {
+    let is_named = |stream: &TrafficStream| {
         let name = stream
             .peak
             .as_ref()
@@ -82,27 +84,28 @@ fn without_traffic_of(case: &Case, names: &[&str]) -> Case {
     };
 
     let mut case = case.clone();
-    for clients in &mut case.populations {
+    for clients in &mut case.client_groups {
         clients.streams.retain(|stream| !is_named(stream));
     }
     case
 }
 
-impl Damage {
+impl Impact {
     /// Rates the `faults`, and any peak, on top of the `ongoing` faults.
-    fn new(mut case: Case, faults: &[&Fault], ongoing: &[&Fault], has_peak: bool) -> Damage {
-        let mut damage = Damage::default();
-        let struck: Vec<LocationIx> = faults
+    fn new(mut case: Case, faults: &[&Fault], ongoing: &[&Fault], has_peak: bool) -> Impact {
+        let mut impact = Impact::default();
+        let fault_locations: Vec<LocationIx> = faults
             .iter()
             .flat_map(|fault| case.fault_locations(fault))
             .collect();
-        for clients in &case.populations {
+        for clients in &case.client_groups {
             let placement = &case.namespaces[clients.namespace].placement;
             for stream in &clients.streams {
                 let replica = placement.at[placement.nearest[stream.location][0]];
-                damage.total_traffic += stream.per_second;
-                if struck.contains(&stream.location) || struck.contains(&replica) {
-                    damage.affected_traffic += stream.per_second;
+                impact.total_traffic += stream.per_second;
+                if fault_locations.contains(&stream.location) || fault_locations.contains(&replica)
+                {
+                    impact.affected_traffic += stream.per_second;
                 }
             }
         }
@@ -115,12 +118,12 @@ impl Damage {
         let during = estimate_loads(&case).stations;
 
         for (station, servers) in case.limited_stations() {
-            let load = during[station].least_work()
+            let load = during[station].lower_bound()
                 * worst_slowdown(active.clone(), case.stations[station].at);
-            if has_peak || load > before[station].least_work() {
-                damage.utilization = damage.utilization.max(load / f64::from(servers));
+            if has_peak || load > before[station].lower_bound() {
+                impact.utilization = impact.utilization.max(load / f64::from(servers));
             }
         }
-        damage
+        impact
     }
 }

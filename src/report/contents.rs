@@ -1,6 +1,6 @@
 //! The data from which tables and charts are made.
 
-use edgelag_experiment::{Comparison, Results};
+use edgelag_experiment::{Comparison, ExperimentResults};
 use edgelag_model::case::{Case, SweepAxis};
 
 /// A result file: its name and its content.
@@ -14,7 +14,7 @@ pub struct Report<'a> {
     /// The title; may be empty.
     pub title: &'a str,
     /// The estimates, curves and checks of thresholds.
-    pub(crate) results: &'a Results,
+    pub(crate) results: &'a ExperimentResults,
     /// The differences of the variants, if they are compared.
     pub comparison: Option<&'a Comparison>,
     /// All cases of the scenario, also those without results.
@@ -24,9 +24,9 @@ pub struct Report<'a> {
 }
 
 impl std::ops::Deref for Report<'_> {
-    type Target = Results;
+    type Target = ExperimentResults;
 
-    fn deref(&self) -> &Results {
+    fn deref(&self) -> &ExperimentResults {
         self.results
     }
 }

@@ -19,16 +19,18 @@ pub use files::csv_table::csv;
 pub use files::history::{HistoryColumns, WriteEnd, write_history};
 pub use files::scenario_input::{InputContent, ScenarioInput};
 pub use page::{Excerpt, PAGE, PageContent, PageError, THEME, csp_hash, head};
-pub use part::Part;
-pub use summary::illustration::Illustrations;
-pub use summary::illustration::STORY;
+pub use part::ReportPart;
 pub use summary::live_metrics::live_metrics;
-pub use summary::sample::sample_in_words;
-pub use summary::{Extent, Fact, Mark, RunSummary, Table, TableCell, TableColumn, TableRow};
-pub use text::numbers::{
-    amount, exact_time, format_estimate, interval, limit, value_text, with_separators,
+pub use summary::sample::describe_sample;
+pub use summary::visuals::NARRATIVE;
+pub use summary::visuals::Visuals;
+pub use summary::{
+    RunSummary, SetupLine, SummaryTable, TableCell, TableColumn, TableRow, Verbosity, VerdictMark,
 };
-pub use text::shell::{seed_and_trials, shell_quote};
+pub use text::numbers::{
+    amount, exact_time, format_estimate, format_metric_value, interval, limit, with_separators,
+};
+pub use text::shell::{seed_and_trial_flags, shell_quote};
 
 /// The name of the table that `why` writes.
 pub const WHY_TABLE: &str = "why.csv";
@@ -47,11 +49,11 @@ pub fn is_explanation(name: &str) -> bool {
         .strip_prefix("why-")
         .and_then(|rest| rest.strip_suffix(".svg"));
     name == WHY_TABLE
-        || name.strip_suffix(".svg") == Some(summary::illustration::FIXES)
+        || name.strip_suffix(".svg") == Some(summary::visuals::FIXES)
         || number.is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
 fn is_chart(file: &str) -> bool {
     let name = file.strip_suffix(".svg").or(file.strip_suffix(".png"));
-    name.is_some_and(|name| summary::illustration::CHART_NAMES.contains(&name))
+    name.is_some_and(|name| summary::visuals::CHART_NAMES.contains(&name))
 }

@@ -8,7 +8,7 @@ use crate::text::grid::{Grid, escape_markdown};
 /// A part of a report.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Part {
+pub struct ReportPart {
     /// Its heading.
     pub title: String,
     /// Sentences and other lines of text.
@@ -22,7 +22,7 @@ pub struct Part {
     pub chart: Option<Chart>,
 }
 
-impl Part {
+impl ReportPart {
     /// The part as text: its table has a heading, sentences speak for themselves.
     pub fn to_text(&self, width: usize) -> String {
         let mut lines = self.lines.clone();

@@ -12,14 +12,14 @@ pub mod text;
 
 pub use check::missing_results::why_no_value;
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
-pub use check::warnings::Occasion;
+pub use check::warnings::WarningMode;
 pub use load::{
-    AnyOf, CaseInputs, ContentHash, Placements, Scale, Scenario, Search, SearchNumber, SearchPoint,
-    SearchValue, Series, Setting, Shortlist, SingleCase, SourceText, SystemValue, Topic, Variant,
-    Workloads, is_scenario_file, load, load_side_by_side, load_with_policies,
-    merged_toml_with_sources, values_of_preset,
+    AnyOf, CaseInputs, ContentHash, Placements, Scenario, Search, SearchNumber, SearchPoint,
+    SearchSeries, SearchValue, Setting, SettingScale, Shortlist, SingleCase, SourceText,
+    SystemValue, Topic, Variant, WorkloadPolicy, is_scenario_file, load, load_side_by_side,
+    load_with_policies, merged_toml_with_sources, preset_system_values,
 };
-pub use presets::{Evidence, Preset, preset_named, presets, suggest_preset};
+pub use presets::{Preset, Provenance, preset_named, presets, suggest_preset};
 pub use resolve::thresholds::parse_selector;
 pub use schema::schema;
 pub use starter::starter_scenario;

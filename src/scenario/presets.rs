@@ -4,7 +4,7 @@ mod marks;
 
 use crate::text::nearest;
 
-pub use marks::Evidence;
+pub use marks::Provenance;
 
 /// Precedes the name of a preset in the names of source texts.
 pub(crate) const PRESET_PREFIX: &str = "preset:";
@@ -154,11 +154,11 @@ pub fn suggest_preset(name: &str) -> String {
     const MAX_RELATED: usize = 5;
 
     let names: Vec<&str> = PRESETS.iter().map(|preset| preset.name).collect();
-    if let Some(similar) = nearest(name, &names) {
-        return format!("did you mean `{similar}`?");
+    if let Some(close_match) = nearest(name, &names) {
+        return format!("did you mean `{close_match}`?");
     }
 
-    let words = search_words(name);
+    let words = search_terms(name);
     let related: Vec<String> = PRESETS
         .iter()
         .filter(|preset| mentions_any(preset, &words))
@@ -172,7 +172,7 @@ pub fn suggest_preset(name: &str) -> String {
 }
 
 /// The words of an unknown name that are worth searching for, in lower case.
-fn search_words(name: &str) -> Vec<String> {
+fn search_terms(name: &str) -> Vec<String> {
     /// Shorter words are part of nearly every description.
     const MIN_LENGTH: usize = 3;
     /// Bounds the work for a very long name.

@@ -18,9 +18,9 @@ pub fn starter_scenario(preset: &Preset) -> String {
 
     // Some stores hold less than a megabyte.
     let namespace = &scenario.cases[0].namespaces[0];
-    let data = MANY_KEYS as f64 * namespace.catalog.mean_size();
+    let total_bytes = MANY_KEYS as f64 * namespace.catalog.mean_size();
     match namespace.limits.as_ref().and_then(|limits| limits.data) {
-        Some(max) if data > max.as_u64() as f64 => scenario_text(preset.name, FEW_KEYS),
+        Some(max) if total_bytes > max.as_u64() as f64 => scenario_text(preset.name, FEW_KEYS),
         _ => text,
     }
 }

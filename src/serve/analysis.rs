@@ -7,19 +7,19 @@ use serde::Serialize;
 use tokio::sync::{Semaphore, oneshot};
 
 use edgelag_api::Error;
-use edgelag_api::fixes::{Depth, FixBench};
+use edgelag_api::fixes::{FixDepth, FixTester};
 use edgelag_base::Duration;
 use edgelag_cli::cores;
 use edgelag_cli::failure::CliError;
 use edgelag_explain::{
-    Example, Explanation, FixPlan, Narrative, Reason, SelectedRead, TrialContext,
+    Example, Explanation, FixPlan, Narrative, SelectedRead, SelectionReason, TrialContext,
 };
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{Record, TrialError, record_trial_while};
 
-use crate::scenario::{OUTSIDE, ServedScenario};
+use crate::scenario::{EXTERNAL_PREFIX, ServedScenario};
 use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 
 /// Fixes are tested only if the replay has at most this many operations. They simulate it about 25
@@ -42,21 +42,21 @@ pub(crate) struct Analysis {
 
 #[derive(Debug)]
 pub(crate) enum AnalysisError {
-    Refused(StoreError),
+    Rejected(StoreError),
     Failed(CliError),
 }
 
 /// Runs one analysis at a time on another thread, while the server handles other requests.
-pub(crate) struct Analyst {
+pub(crate) struct AnalysisWorker {
     scenario: Arc<ServedScenario>,
-    turn: Arc<Semaphore>,
+    semaphore: Arc<Semaphore>,
 }
 
-impl Analyst {
-    pub(crate) fn new(scenario: Arc<ServedScenario>) -> Analyst {
-        Analyst {
+impl AnalysisWorker {
+    pub(crate) fn new(scenario: Arc<ServedScenario>) -> AnalysisWorker {
+        AnalysisWorker {
             scenario,
-            turn: Arc::new(Semaphore::new(1)),
+            semaphore: Arc::new(Semaphore::new(1)),
         }
     }
 
@@ -68,14 +68,17 @@ impl Analyst {
         id: u64,
     ) -> Result<Analysis, AnalysisError> {
         // Recordings are large, so the next one is copied only when the analysis before has ended.
-        let turn = Arc::clone(&self.turn).acquire_owned().await;
-        let read = store.stale_read(id).await.map_err(AnalysisError::Refused)?;
+        let permit = Arc::clone(&self.semaphore).acquire_owned().await;
+        let read = store
+            .stale_read(id)
+            .await
+            .map_err(AnalysisError::Rejected)?;
 
         let scenario = Arc::clone(&self.scenario);
         let (sender, receiver) = oneshot::channel();
         tokio::task::spawn_blocking(move || {
-            let result = analyze_within_memory(&scenario, read, &|| sender.is_closed());
-            drop(turn);
+            let result = analyze_with_memory_limit(&scenario, read, &|| sender.is_closed());
+            drop(permit);
             if let Some(result) = result.transpose() {
                 // A disconnected client needs no response.
                 let _ = sender.send(result);
@@ -93,62 +96,62 @@ impl Analyst {
 ///
 /// The size of a recording does not bound that of its replay: closed loops are not recorded, but
 /// simulated again.
-fn analyze_within_memory(
-    served: &ServedScenario,
+fn analyze_with_memory_limit(
+    scenario: &ServedScenario,
     read: StaleRead,
-    is_abandoned: &(dyn Fn() -> bool + Sync),
+    is_canceled: &(dyn Fn() -> bool + Sync),
 ) -> Result<Option<Analysis>, AnalysisError> {
     // The rejection is kept, because stopping frees the memory that has caused it.
-    let refusal = OnceLock::new();
-    let is_wanted = || {
-        if let Err(error) = MemoryLimit(served.max_memory).check() {
-            refusal.get_or_init(|| error);
+    let memory_error = OnceLock::new();
+    let should_continue = || {
+        if let Err(error) = MemoryLimit(scenario.max_memory).check() {
+            memory_error.get_or_init(|| error);
         }
-        refusal.get().is_none() && !is_abandoned()
+        memory_error.get().is_none() && !is_canceled()
     };
 
-    let result = analyze(served, read, &is_wanted);
-    match refusal.into_inner() {
-        Some(error) => Err(AnalysisError::Refused(error)),
+    let result = analyze(scenario, read, &should_continue);
+    match memory_error.into_inner() {
+        Some(error) => Err(AnalysisError::Rejected(error)),
         None => result.map_err(AnalysisError::Failed),
     }
 }
 
 /// Returns `None` if the analysis is no longer wanted.
 fn analyze(
-    served: &ServedScenario,
+    scenario: &ServedScenario,
     read: StaleRead,
-    is_wanted: &(dyn Fn() -> bool + Sync),
+    should_continue: &(dyn Fn() -> bool + Sync),
 ) -> Result<Option<Analysis>, CliError> {
     let StaleRead { entry, recording } = read;
-    let replay = recording.replay(served)?;
-    if !is_wanted() {
+    let replay = recording.into_replay(scenario)?;
+    if !should_continue() {
         return Ok(None);
     }
 
     let case = &replay.scenario.cases[0];
-    let history = match record_trial_while(case, 0, is_wanted) {
+    let history = match record_trial_while(case, 0, should_continue) {
         Ok((_, history)) => history,
         Err(TrialError::Canceled) => return Ok(None),
         Err(error) => return Err(CliError::user(error)),
     };
-    if !is_wanted() {
+    if !should_continue() {
         return Ok(None);
     }
 
     // Operations from outside begin at different times. In the replay, their clients have traces.
-    let is_the_read = |record: &Record| {
-        let clients = &case.populations[record.client.population];
-        record.begun == entry.begun && clients.name.starts_with(OUTSIDE)
+    let is_target_read = |record: &Record| {
+        let group = &case.client_groups[record.client.client_group];
+        record.started_at == entry.begun && group.name.starts_with(EXTERNAL_PREFIX)
     };
-    let Some(record) = history.records.iter().position(is_the_read) else {
+    let Some(record) = history.records.iter().position(is_target_read) else {
         return Err(CliError::user(
             "this read is missing from the session replay",
         ));
     };
-    let selected = SelectedRead {
+    let selected_read = SelectedRead {
         record,
-        reason: Reason::Chosen,
+        reason: SelectionReason::Requested,
         among: 1,
     };
 
@@ -158,7 +161,7 @@ fn analyze(
         single_case: &single_case,
         trial: 0,
     };
-    let mut explanation = Explanation::new(&trial_context, &history, selected);
+    let mut explanation = Explanation::new(&trial_context, &history, selected_read);
     // The trace has another name for the key.
     explanation.facts.key_name = entry.key;
     let example = Example::StaleRead(Box::new(explanation));
@@ -171,36 +174,36 @@ fn analyze(
              {MAX_OPERATIONS_FOR_FIXES} operations."
         ));
     } else {
-        let bench = FixBench {
+        let tester = FixTester {
             case,
             single_case: &single_case,
             files: &|name| replay.files.open(name),
             policies: &CustomPolicies::new(),
-            depth: Depth::Glance,
+            depth: FixDepth::Quick,
             threads: cores(),
-            on_progress: &|_| is_wanted(),
+            on_progress: &|_| should_continue(),
         };
-        match bench.compare(&FixPlan::new(&trial_context, &history, &example)) {
+        match tester.compare(&FixPlan::new(&trial_context, &history, &example)) {
             Ok(Some((fixes, _))) => {
                 verdict = fixes.summary.lines.first().cloned();
-                changes = fixes.rows_in_words();
+                changes = fixes.describe_rows();
             }
             Ok(None) | Err(Error::Stopped) => {}
             Err(error) => return Err(error.into()),
         }
     }
-    if !is_wanted() {
+    if !should_continue() {
         return Ok(None);
     }
 
     let narrative = Narrative::new(case, &example);
-    let story = narrative.to_story();
+    let prose = narrative.render();
     let read = &history.records[record];
     Ok(Some(Analysis {
         id: entry.id,
         verdict,
-        heading: story.heading,
-        events: story.sentences,
+        heading: prose.heading,
+        events: prose.sentences,
         changes,
         advice: advice(&case.namespaces[read.namespace], read.cause()),
         diagram: narrative.to_svg(),
@@ -213,7 +216,7 @@ fn advice(namespace: &Namespace, cause: Option<Cause>) -> Vec<String> {
         return Vec::new();
     }
 
-    let about_keys = if cause == Some(Cause::NegativeEntry) {
+    let key_advice = if cause == Some(Cause::NegativeEntry) {
         "Do not read a key before it exists: caches also keep \"not found\"."
     } else {
         "Put a version into the key, and give the reader the new key: immutable values are never \
@@ -225,7 +228,7 @@ fn advice(namespace: &Namespace, cause: Option<Cause>) -> Vec<String> {
         "Keep sessions and other data that must be current in a strongly consistent store, such \
          as a Durable Object."
             .to_owned(),
-        about_keys.to_owned(),
+        key_advice.to_owned(),
     ];
 
     if namespace.min_ttl() > Duration::ZERO {

@@ -7,9 +7,9 @@ use clap::{Args as ClapArgs, ValueHint};
 
 use edgelag_base::Duration;
 use edgelag_cli::args::ForceArg;
-use edgelag_cli::{Hosts, ScenarioArgs};
+use edgelag_cli::{AllowedHosts, ScenarioArgs};
 
-use crate::clock::Pace;
+use crate::clock::ClockMode;
 
 #[derive(Debug, ClapArgs)]
 pub struct ServeArgs {
@@ -19,13 +19,13 @@ pub struct ServeArgs {
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:9100")]
     pub(crate) address: SocketAddr,
     #[command(flatten)]
-    pub(crate) hosts: Hosts,
+    pub(crate) hosts: AllowedHosts,
     /// How simulated time passes: `real`, faster such as `10x`, or `manual`: only with operations
     /// and requests to advance
     #[arg(long, value_name = "PACE", default_value = "real")]
-    pub(crate) clock: Pace,
+    pub(crate) clock: ClockMode,
     /// Simulated time after which the session ends
-    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_cli::time)]
+    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_cli::parse_duration)]
     pub(crate) duration: Duration,
     /// Disable the scenario's clients. By default, they read the keys that you write, which
     /// keeps caches warm

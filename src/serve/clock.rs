@@ -12,20 +12,20 @@ use edgelag_base::{Duration, Time};
 
 /// How simulated time passes.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) enum Pace {
+pub(crate) enum ClockMode {
     /// Only with operations and on request.
     Manual,
     /// This many times as fast as real time.
-    Times(f64),
+    Scaled(f64),
 }
 
-impl FromStr for Pace {
+impl FromStr for ClockMode {
     type Err = String;
 
-    fn from_str(text: &str) -> Result<Pace, String> {
+    fn from_str(text: &str) -> Result<ClockMode, String> {
         match text {
-            "manual" => return Ok(Pace::Manual),
-            "real" => return Ok(Pace::Times(1.0)),
+            "manual" => return Ok(ClockMode::Manual),
+            "real" => return Ok(ClockMode::Scaled(1.0)),
             _ => {}
         }
 
@@ -33,7 +33,7 @@ impl FromStr for Pace {
             && let Ok(factor) = number.parse()
             && (0.001..=10_000.0).contains(&factor)
         {
-            return Ok(Pace::Times(factor));
+            return Ok(ClockMode::Scaled(factor));
         }
         Err("use `manual`, `real`, or a factor from 0.001x to 10000x".to_owned())
     }
@@ -42,50 +42,53 @@ impl FromStr for Pace {
 /// The clock of a session.
 #[derive(Debug)]
 pub(crate) struct Clock {
-    pace: Pace,
+    mode: ClockMode,
     /// A simulated time, and when it was reached.
-    reached: (Time, Instant),
+    anchor: (Time, Instant),
 }
 
 impl Clock {
     /// Starts at time zero.
-    pub(crate) fn new(pace: Pace) -> Clock {
+    pub(crate) fn new(mode: ClockMode) -> Clock {
         Clock {
-            pace,
-            reached: (Time::ZERO, Instant::now()),
+            mode,
+            anchor: (Time::ZERO, Instant::now()),
         }
     }
 
-    pub(crate) fn pace(&self) -> Pace {
-        self.pace
+    pub(crate) fn mode(&self) -> ClockMode {
+        self.mode
     }
 
     /// Changes the pace from now on.
-    pub(crate) fn set_pace(&mut self, pace: Pace, now: Time) {
-        self.reached = (now, Instant::now());
-        self.pace = pace;
+    pub(crate) fn set_mode(&mut self, mode: ClockMode, now: Time) {
+        self.anchor = (now, Instant::now());
+        self.mode = mode;
     }
 
     /// Skips ahead to a simulated time.
-    pub(crate) fn skip_to(&mut self, to: Time) {
-        self.reached = (to, Instant::now());
+    pub(crate) fn skip_to(&mut self, time: Time) {
+        self.anchor = (time, Instant::now());
     }
 
     /// The simulated time that real time has reached; `None` if the clock is manual.
-    pub(crate) fn present(&self) -> Option<Time> {
-        let Pace::Times(factor) = self.pace else {
+    pub(crate) fn now(&self) -> Option<Time> {
+        let ClockMode::Scaled(factor) = self.mode else {
             return None;
         };
-        let (from, at) = self.reached;
-        Some(from + Duration::from_nanos_f64(at.elapsed().as_nanos() as f64 * factor))
+        let (anchor_time, anchor_instant) = self.anchor;
+        Some(
+            anchor_time
+                + Duration::from_nanos_f64(anchor_instant.elapsed().as_nanos() as f64 * factor),
+        )
     }
 
     /// Real time until a simulated time; `None` if the clock is manual.
     pub(crate) fn until(&self, time: Time) -> Option<StdDuration> {
-        let Pace::Times(factor) = self.pace else {
+        let ClockMode::Scaled(factor) = self.mode else {
             return None;
         };
-        let remaining = time.since(self.present()?).as_nanos() as f64 / factor;
+        let remaining = time.since(self.now()?).as_nanos() as f64 / factor;
         Some(StdDuration::from_nanos(remaining as u64))
     }
 }
@@ -94,5 +97,5 @@ impl Clock {
 pub(crate) fn unix_seconds() -> u64 {
     SystemTime::now()
         .duration_since(UNIX_EPOCH)
-        .map_or(0, |since| since.as_secs())
+        .map_or(0, |elapsed| elapsed.as_secs())
 }

@@ -22,45 +22,45 @@ use edgelag_base::LocationIx;
 
 use crate::control;
 use crate::http::rejection::Rejection;
-use crate::http::response::{Response, failed};
+use crate::http::response::{Response, error_response};
 use crate::http::server::Server;
 use crate::workers_kv::{binding, rest_api};
 
 /// Maximum number of open connections. Further ones wait.
-const CONNECTIONS: u64 = 16_384;
+const MAX_CONNECTIONS: u64 = 16_384;
 /// How long a connection may take to send the rest of a response before it is closed.
-const CLOSING_TIMEOUT: Duration = Duration::from_secs(2);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 /// A connection is closed after this time without a complete head of a request, or if the client
 /// does not read a response.
 const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
 /// While a client waits for a connection, an idle one is closed after each such interval.
-const CLOSING_INTERVAL: Duration = Duration::from_millis(1);
+const EVICTION_INTERVAL: Duration = Duration::from_millis(1);
 /// Maximum size of the head of a request, in bytes.
-const HEAD_BYTES: usize = 64 << 10;
+const MAX_HEAD_BYTES: usize = 64 << 10;
 
 /// The open connections of all ports.
 #[derive(Debug)]
 pub(crate) struct Connections {
-    free: Arc<Semaphore>,
+    slots: Arc<Semaphore>,
     /// Asks a connection to close if it is idle, the oldest first.
-    crowded: Notify,
+    eviction: Notify,
 }
 
 impl Connections {
     pub(crate) fn new(ports: usize) -> Connections {
         Connections {
-            free: Arc::new(Semaphore::new(max_connections(ports))),
-            crowded: Notify::new(),
+            slots: Arc::new(Semaphore::new(max_connections(ports))),
+            eviction: Notify::new(),
         }
     }
 
     /// Waits until another connection can be opened.
     async fn reserve(&self) -> Option<OwnedSemaphorePermit> {
-        let mut reserved = pin!(Arc::clone(&self.free).acquire_owned());
+        let mut acquire = pin!(Arc::clone(&self.slots).acquire_owned());
         loop {
-            match timeout(CLOSING_INTERVAL, reserved.as_mut()).await {
-                Ok(reserved) => return reserved.ok(),
-                Err(_) => self.crowded.notify_one(),
+            match timeout(EVICTION_INTERVAL, acquire.as_mut()).await {
+                Ok(permit) => return permit.ok(),
+                Err(_) => self.eviction.notify_one(),
             }
         }
     }
@@ -73,30 +73,30 @@ fn max_connections(ports: usize) -> usize {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
     /// Files that the process opens besides connections and ports.
-    const OTHER_FILES: u64 = 128;
+    const RESERVED_FDS: u64 = 128;
     // Each port also holds the connection that waits for a slot.
-    let others = OTHER_FILES + 2 * ports as u64;
+    let overhead = RESERVED_FDS + 2 * ports as u64;
 
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let wanted = (CONNECTIONS + others).min(maximum.unwrap_or(u64::MAX));
-    if current.is_some_and(|current| current < wanted) {
+    let target = (MAX_CONNECTIONS + overhead).min(maximum.unwrap_or(u64::MAX));
+    if current.is_some_and(|current| current < target) {
         // If this fails, the present limit applies.
         let _ = setrlimit(
             Resource::Nofile,
             Rlimit {
-                current: Some(wanted),
+                current: Some(target),
                 maximum,
             },
         );
     }
 
-    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
-    files.saturating_sub(others).clamp(1, CONNECTIONS) as usize
+    let fd_limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+    fd_limit.saturating_sub(overhead).clamp(1, MAX_CONNECTIONS) as usize
 }
 
 #[cfg(not(unix))]
 fn max_connections(_ports: usize) -> usize {
-    CONNECTIONS as usize
+    MAX_CONNECTIONS as usize
 }
 
 /// Accepts connections at a port.
@@ -112,7 +112,7 @@ pub(crate) async fn accept(
             sleep(Duration::from_millis(10)).await;
             continue;
         };
-        let Some(reserved) = connections.reserve().await else {
+        let Some(permit) = connections.reserve().await else {
             return;
         };
 
@@ -120,7 +120,7 @@ pub(crate) async fn accept(
         let connections = Arc::clone(&connections);
         tokio::spawn(async move {
             serve_connection(stream, location, &server, &connections).await;
-            drop(reserved);
+            drop(permit);
         });
     }
 }
@@ -149,27 +149,29 @@ async fn serve_connection(
         http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(IDLE_TIMEOUT)
-            .max_buf_size(HEAD_BYTES)
+            .max_buf_size(MAX_HEAD_BYTES)
             .serve_connection(TokioIo::new(stream), service)
     );
 
     loop {
         let before = activity.load(Ordering::Relaxed);
-        let mut crowded = pin!(connections.crowded.notified());
+        let mut eviction = pin!(connections.eviction.notified());
         // A connection that ends with an error has no client to report it to.
-        let ended = poll_fn(|context| match connection.as_mut().poll(context) {
+        let close_or_eviction = poll_fn(|context| match connection.as_mut().poll(context) {
             Poll::Ready(_) => Poll::Ready(true),
-            Poll::Pending => crowded.as_mut().poll(context).map(|()| false),
+            Poll::Pending => eviction.as_mut().poll(context).map(|()| false),
         });
-        let has_ended = timeout(IDLE_TIMEOUT, ended).await.unwrap_or(false);
-        if has_ended {
+        let is_closed = timeout(IDLE_TIMEOUT, close_or_eviction)
+            .await
+            .unwrap_or(false);
+        if is_closed {
             return;
         }
 
         let is_idle = before.is_multiple_of(2) && before == activity.load(Ordering::Relaxed);
         if is_idle {
             connection.as_mut().graceful_shutdown();
-            let _ = timeout(CLOSING_TIMEOUT, connection).await;
+            let _ = timeout(SHUTDOWN_TIMEOUT, connection).await;
             return;
         }
     }
@@ -182,7 +184,7 @@ async fn respond(
 ) -> Response {
     let mut response = match route(server, request, location).await {
         Ok(response) => response,
-        Err(rejection) => failed(&rejection),
+        Err(rejection) => error_response(&rejection),
     };
 
     // A browser must not run a value as a page of this server.
@@ -202,8 +204,8 @@ async fn route(
 ) -> Result<Response, Rejection> {
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
     let is_page = false;
-    if let Err(refusal) = server.hosts.check(header, is_page) {
-        return Err(Rejection::new(StatusCode::FORBIDDEN, refusal));
+    if let Err(reason) = server.hosts.check(header, is_page) {
+        return Err(Rejection::new(StatusCode::FORBIDDEN, reason));
     }
 
     let path = request.uri().path();

@@ -8,15 +8,15 @@ use serde_json::json;
 use edgelag_base::Duration;
 use edgelag_cli::output::print_message;
 
-use crate::clock::Pace;
+use crate::clock::ClockMode;
 use crate::http::rejection::Rejection;
-use crate::http::request::{Query, segments};
+use crate::http::request::{Query, path_segments};
 use crate::http::response::{Response, json};
 use crate::http::server::{Server, session_name};
 use crate::store::{ClockState, LogEntry};
 
 /// The longest time that a request can ask for, in seconds. The duration is usually much closer.
-const MAX_ADVANCE: f64 = 1e9;
+const MAX_ADVANCE_SECS: f64 = 1e9;
 
 /// Handles a request to the session itself.
 pub(crate) async fn respond<B>(
@@ -24,35 +24,39 @@ pub(crate) async fn respond<B>(
     request: &Request<B>,
 ) -> Result<Response, Rejection> {
     let query = Query::new(request.uri())?;
-    let path = segments(request.uri())?.join("/");
+    let path = path_segments(request.uri())?.join("/");
     match (request.method(), path.as_str()) {
-        (&Method::GET, "edgelag/clock") => {
-            Ok(clock(server.store(request)?.advance(Duration::ZERO).await?))
-        }
+        (&Method::GET, "edgelag/clock") => Ok(clock_response(
+            server.store(request)?.advance(Duration::ZERO).await?,
+        )),
         (&Method::POST, "edgelag/clock") => {
-            let pace = query.get("pace").ok_or_else(|| missing("pace"))?;
+            let pace = query.get("pace").ok_or_else(|| missing_parameter("pace"))?;
             let pace = pace.parse().map_err(Rejection::bad_request)?;
-            Ok(clock(server.store(request)?.set_pace(pace).await?))
+            Ok(clock_response(
+                server.store(request)?.set_clock_mode(pace).await?,
+            ))
         }
         (&Method::POST, "edgelag/advance") => {
-            let span = span_to_advance(&query)?;
-            Ok(clock(server.store(request)?.advance(span).await?))
+            let duration = parse_advance(&query)?;
+            Ok(clock_response(
+                server.store(request)?.advance(duration).await?,
+            ))
         }
         (&Method::GET, "edgelag/log") => {
             let since = query.number("since")?.unwrap_or(0);
             Ok(json(&server.store(request)?.log(since).await?))
         }
         (&Method::GET, "edgelag/map") => {
-            let first = &server.scenario.case.namespaces[0].name;
-            let entry_point =
-                server.central_entry_point(Some(query.get("namespace").unwrap_or(first)))?;
+            let default_namespace = &server.scenario.case.namespaces[0].name;
+            let entry_point = server
+                .central_entry_point(Some(query.get("namespace").unwrap_or(default_namespace)))?;
             let key = query.get("key").unwrap_or_default().to_owned();
             Ok(json(&server.store(request)?.map(entry_point, key).await?))
         }
         (&Method::GET, "edgelag/why") => {
-            let id = query.number("id")?.ok_or_else(|| missing("id"))?;
+            let id = query.number("id")?.ok_or_else(|| missing_parameter("id"))?;
             let store = server.store(request)?;
-            Ok(json(&server.analyst.explain(&store, id).await?))
+            Ok(json(&server.analysis_worker.explain(&store, id).await?))
         }
         (&Method::POST, "edgelag/reset") => {
             server.sessions.reset(&session_name(request)?);
@@ -82,14 +86,14 @@ pub(crate) fn print_stale_read(address: SocketAddr, read: &LogEntry) {
     ));
 }
 
-fn missing(parameter: &str) -> Rejection {
+fn missing_parameter(parameter: &str) -> Rejection {
     Rejection::bad_request(format!("Missing parameter: {parameter}"))
 }
 
-fn span_to_advance(query: &Query) -> Result<Duration, Rejection> {
+fn parse_advance(query: &Query) -> Result<Duration, Rejection> {
     if let Some(text) = query.get("seconds")
         && let Ok(seconds) = text.parse::<f64>()
-        && (0.0..=MAX_ADVANCE).contains(&seconds)
+        && (0.0..=MAX_ADVANCE_SECS).contains(&seconds)
     {
         return Ok(Duration::from_secs_f64(seconds));
     }
@@ -98,10 +102,10 @@ fn span_to_advance(query: &Query) -> Result<Duration, Rejection> {
     ))
 }
 
-fn clock(ClockState { now, pace }: ClockState) -> Response {
+fn clock_response(ClockState { now, pace }: ClockState) -> Response {
     let pace = match pace {
-        Pace::Manual => "manual".to_owned(),
-        Pace::Times(factor) => format!("{factor}x"),
+        ClockMode::Manual => "manual".to_owned(),
+        ClockMode::Scaled(factor) => format!("{factor}x"),
     };
     json(&json!({ "now": now, "pace": pace }))
 }

@@ -40,7 +40,7 @@ use store::{Log, Sessions};
 use workers_kv::workerd_config;
 
 /// How often the server checks whether it should end.
-const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+const SHUTDOWN_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// An open port.
 struct Port {
@@ -71,9 +71,9 @@ pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     announce(&scenario, &ports)?;
 
     let server = Arc::new(Server::new(scenario, sessions, args.hosts.clone()));
-    let served = run_server(ports, &server, &signals);
+    let result = run_server(ports, &server, &signals);
     server.sessions.finish()?;
-    served.map_err(|error| CliError::io("starting the server", &error))?;
+    result.map_err(|error| CliError::io("starting the server", &error))?;
 
     Ok(signals
         .exit_code()
@@ -87,7 +87,7 @@ fn run_server(ports: Vec<Port>, server: &Arc<Server>, signals: &Signals) -> io::
         .build()?;
     let connections = Arc::new(Connections::new(ports.len()));
 
-    let served = runtime.block_on(async {
+    let result = runtime.block_on(async {
         for port in ports {
             port.listener.set_nonblocking(true)?;
             let listener = tokio::net::TcpListener::from_std(port.listener)?;
@@ -100,14 +100,14 @@ fn run_server(ports: Vec<Port>, server: &Arc<Server>, signals: &Signals) -> io::
         }
 
         while !server.sessions.has_failed() && signals.exit_code().is_none() {
-            tokio::time::sleep(CHECK_INTERVAL).await;
+            tokio::time::sleep(SHUTDOWN_POLL_INTERVAL).await;
         }
         Ok(())
     });
 
     // Analyses in progress have nobody to report to.
     runtime.shutdown_background();
-    served
+    result
 }
 
 /// Opens the port of `--address`, and then those of the locations: the following ones, or any free
@@ -166,7 +166,7 @@ fn announce(scenario: &ServedScenario, ports: &[Port]) -> Result<(), CliError> {
     } else {
         print_document(&format!(
             "# {listening}{}",
-            workerd_config::text(&locations)
+            workerd_config::render(&locations)
         ))
     }
 }

@@ -14,7 +14,7 @@ use edgelag_model::case::Namespace;
 use edgelag_model::replication::{PolicyKind, Timer};
 
 use crate::trial::Trial;
-use crate::trial_error::{Excess, TrialError};
+use crate::trial_error::{ExceededLimit, TrialError};
 
 /// A timer that starts itself again, any number of times.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -39,7 +39,7 @@ impl RepeatingTimer {
         }
     }
 
-    pub(crate) fn refresh_of(tier: Tier) -> RepeatingTimer {
+    pub(crate) fn refresh_for(tier: Tier) -> RepeatingTimer {
         match tier {
             Tier::Local => RepeatingTimer::LocalRefresh,
             Tier::Edge => RepeatingTimer::EdgeRefresh,
@@ -48,7 +48,7 @@ impl RepeatingTimer {
     }
 
     /// The key that sets the interval, within the table of the namespace; `None` if it is fixed.
-    fn key(self, namespace: &Namespace) -> Option<&'static str> {
+    fn interval_key(self, namespace: &Namespace) -> Option<&'static str> {
         match self {
             RepeatingTimer::HintDelivery => Some("replication.quorum.hints.retry"),
             RepeatingTimer::Contact if matches!(namespace.policy.kind(), PolicyKind::Gossip(_)) => {
@@ -93,8 +93,8 @@ impl Budget {
     }
 
     /// Adds what another world has spent on its part of the same trial.
-    pub(crate) fn add_part(&mut self, part: &Budget) {
-        for (&(namespace, timer), &count) in &part.by_timer {
+    pub(crate) fn merge(&mut self, other: &Budget) {
+        for (&(namespace, timer), &count) in &other.by_timer {
             let total = self.by_timer.entry((namespace, timer)).or_default();
             if timer == RepeatingTimer::Rebuild {
                 // Each world simulates all faults, and so the same rebuilds.
@@ -105,26 +105,29 @@ impl Budget {
         }
 
         self.timers = self.by_timer.values().sum();
-        self.closed_loop_operations += part.closed_loop_operations;
+        self.closed_loop_operations += other.closed_loop_operations;
     }
 
     /// Returns an error if more was spent than the limits of the trial allow.
     pub(crate) fn check(&self, trial: &Trial, now: Time) -> Result<(), TrialError> {
-        let most = trial.case.limits.operations;
-        if self.closed_loop_operations > most {
-            return Err(trial.overrun(Excess::ClosedLoops { at: now, most }));
+        let max_operations = trial.case.limits.operations;
+        if self.closed_loop_operations > max_operations {
+            return Err(trial.overrun(ExceededLimit::ClosedLoops {
+                at: now,
+                limit: max_operations,
+            }));
         }
 
         if self.timers > trial.max_timers
             && let Some((index, timer)) = self.most_frequent_timer()
         {
             let namespace = &trial.case.namespaces[index];
-            return Err(trial.overrun(Excess::Timers {
+            return Err(trial.overrun(ExceededLimit::Timers {
                 at: now,
-                most: trial.max_timers,
+                limit: trial.max_timers,
                 namespace: namespace.name.clone(),
                 purpose: timer.purpose(),
-                key: timer.key(namespace),
+                key: timer.interval_key(namespace),
             }));
         }
         Ok(())

@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 
 use edgelag_base::dist::{Dist, Lag, LagCycles, wait_for_batch};
 use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 
 use crate::context::Context;
 use crate::effect::Commit;
@@ -14,10 +14,10 @@ use crate::group::ReplicaGroup;
 use crate::id_slab::IdSlab;
 use crate::priority;
 use crate::requests::Request;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// Time after which a change that could not be written is sent again.
-const RESENT_AFTER: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// A committed write on its way to another namespace.
 #[derive(Clone, Copy, Debug)]
@@ -29,16 +29,16 @@ pub(crate) struct Change {
 /// The changes on their way to all namespaces.
 #[derive(Default)]
 pub(crate) struct ChangeStreams {
-    waiting: IdSlab<ChangeId, Change>,
+    in_flight: IdSlab<ChangeId, Change>,
     /// The last change of each key to each namespace.
-    last: FxHashMap<(NamespaceIx, KeyId), LastChange>,
+    high_water_marks: FxHashMap<(NamespaceIx, KeyId), HighWaterMark>,
     /// The random lag of the ordered stream into each namespace.
     lags: FxHashMap<NamespaceIx, (Lag, LagCycles)>,
 }
 
 /// The maxima over all changes of a key so far.
 #[derive(Clone, Copy, Debug)]
-struct LastChange {
+struct HighWaterMark {
     version: Version,
     /// When the last one is sent. An ordered stream does not send later changes earlier.
     due: Time,
@@ -46,21 +46,27 @@ struct LastChange {
 
 impl ChangeStreams {
     /// Records a change of a key, and returns the maxima that include it.
-    fn record(&mut self, to: NamespaceIx, key: KeyId, version: Version, due: Time) -> LastChange {
-        let last = self
-            .last
+    fn record(
+        &mut self,
+        to: NamespaceIx,
+        key: KeyId,
+        version: Version,
+        due: Time,
+    ) -> HighWaterMark {
+        let mark = self
+            .high_water_marks
             .entry((to, key))
-            .or_insert(LastChange { version, due });
-        last.version = last.version.max(version);
-        last.due = last.due.max(due);
-        *last
+            .or_insert(HighWaterMark { version, due });
+        mark.version = mark.version.max(version);
+        mark.due = mark.due.max(due);
+        *mark
     }
 
     /// Whether the stream has had no newer change of the same key.
     fn is_newest(&self, id: ChangeId) -> bool {
-        let Change { request, version } = self.waiting[id];
-        let last = self.last.get(&(request.namespace, request.key));
-        last.is_some_and(|last| last.version == version)
+        let Change { request, version } = self.in_flight[id];
+        let mark = self.high_water_marks.get(&(request.namespace, request.key));
+        mark.is_some_and(|mark| mark.version == version)
     }
 
     /// Sends a write that has committed in a namespace to those that have it as their source.
@@ -71,29 +77,31 @@ impl ChangeStreams {
             version,
             ..
         } = *commit;
-        for (to, stream) in context.trial.case.receivers_of_changes(source) {
-            let rng_stream = stream_of_change(&groups[to], write.rng_stream);
-            let batch_phase = Purpose::ChangeBatch.of(groups[to].stream);
-            let batched = write.at + wait_for_batch(stream.batch, write.at, batch_phase);
+        for (to, stream) in context.trial.case.change_receivers(source) {
+            let rng_stream = change_rng_stream(&groups[to], write.rng_stream);
+            let batch_phase = StreamLabel::ChangeBatch.stream(groups[to].stream);
+            let flushed_at = write.at + wait_for_batch(stream.batch, write.at, batch_phase);
             let lag = match &stream.lag {
-                Some(lag) if stream.unordered => lag.first_of(Purpose::ChangeLag.of(rng_stream)),
-                Some(lag) => self.ordered_lag(&groups[to], lag, batched),
+                Some(lag) if stream.unordered => {
+                    lag.sample_once(StreamLabel::ChangeLag.stream(rng_stream))
+                }
+                Some(lag) => self.ordered_lag(&groups[to], lag, flushed_at),
                 None => Duration::ZERO,
             };
 
-            let mut due = batched + lag;
+            let mut due = flushed_at + lag;
             if let Some(faults) = &context.faults {
-                due = faults.sends_change(to, due);
+                due = faults.change_send_time(to, due);
             }
 
-            let last = self.record(to, write.key, version, due);
+            let mark = self.record(to, write.key, version, due);
             if !stream.unordered {
-                due = last.due;
+                due = mark.due;
             }
 
             let request = Request::new(to, write.coordinator, write.key, rng_stream);
-            let change = self.waiting.insert(Change { request, version });
-            context.at(due, priority::WRITE_BEGINS, Event::ChangeDue(change));
+            let change = self.in_flight.insert(Change { request, version });
+            context.schedule_at(due, priority::WRITE_STARTS, Event::ChangeDue(change));
         }
     }
 
@@ -119,27 +127,27 @@ impl ChangeStreams {
     }
 
     pub(crate) fn get(&self, id: ChangeId) -> Change {
-        self.waiting[id]
+        self.in_flight[id]
     }
 
     /// A change has been written. If that has failed, it is sent again later, unless the stream has
     /// a newer change of the key by then.
-    pub(crate) fn end(&mut self, context: &mut Context, id: ChangeId, result: Snapshot) {
-        let is_resent = result.failure.is_some()
+    pub(crate) fn complete(&mut self, context: &mut Context, id: ChangeId, result: ReadResponse) {
+        let should_retry = result.failure.is_some()
             && self.is_newest(id)
             && context.now() < context.trial.case.traffic_end();
-        if !is_resent {
-            self.waiting.remove(id);
+        if !should_retry {
+            self.in_flight.remove(id);
             return;
         }
 
-        let request = &mut self.waiting[id].request;
-        request.rng_stream = Purpose::Retry.of(request.rng_stream);
-        context.after(RESENT_AFTER, priority::WRITE_BEGINS, Event::ChangeDue(id));
+        let request = &mut self.in_flight[id].request;
+        request.rng_stream = StreamLabel::Retry.stream(request.rng_stream);
+        context.schedule_after(RETRY_DELAY, priority::WRITE_STARTS, Event::ChangeDue(id));
     }
 }
 
 /// The random stream of the change that brings a write to a replica group.
-pub(crate) fn stream_of_change(to: &ReplicaGroup, write: RngStream) -> RngStream {
+pub(crate) fn change_rng_stream(to: &ReplicaGroup, write: RngStream) -> RngStream {
     to.stream.substream(write.bits())
 }

@@ -5,18 +5,18 @@ use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 
 use crate::budget::Budget;
 use crate::event::Event;
-use crate::event_queue::{EventRank, Pending, Priority};
+use crate::event_queue::{EventQueue, EventRank, Priority};
 use crate::faults::Faults;
-use crate::message::{Endpoints, Subject};
-use crate::trace::{Payload, Step, StepKind, Tracer};
-use crate::trial::{Part, Trial};
+use crate::message::{Endpoints, MessageTag};
+use crate::trace::{Payload, StepKind, TraceStep, Tracer};
+use crate::trial::{OpScope, Trial};
 
 /// The shared state of a trial.
 pub(crate) struct Context<'a> {
     pub(crate) trial: &'a Trial<'a>,
     /// Which operations of the trial this world simulates.
-    pub(crate) part: Part,
-    pub(crate) pending: Pending<Event>,
+    pub(crate) scope: OpScope,
+    pub(crate) pending: EventQueue<Event>,
     /// `None` if the case has no faults.
     pub(crate) faults: Option<Box<Faults<'a>>>,
     /// Records everything that happens to one key; `None` if no key is traced.
@@ -29,21 +29,21 @@ pub(crate) struct Context<'a> {
     pub(crate) budget: Budget,
     /// The last instant at which an event with the priority of reads was handled. Writes come first
     /// within an instant, so one that is handled at this time comes out of order.
-    pub(crate) reads_begun: Time,
+    pub(crate) reads_started_at: Time,
 }
 
 impl<'a> Context<'a> {
-    pub(crate) fn new(trial: &'a Trial<'a>, part: Part) -> Context<'a> {
+    pub(crate) fn new(trial: &'a Trial<'a>, scope: OpScope) -> Context<'a> {
         Context {
             trial,
-            part,
-            pending: Pending::default(),
+            scope,
+            pending: EventQueue::default(),
             faults: None,
             tracer: None,
             fingerprint: 0,
             events: 0,
             budget: Budget::default(),
-            reads_begun: Time::MIN,
+            reads_started_at: Time::MIN,
         }
     }
 
@@ -62,7 +62,7 @@ impl<'a> Context<'a> {
 
     /// Schedules an event at a time.
     #[inline(always)]
-    pub(crate) fn at(&mut self, at: Time, priority: Priority, event: impl Into<Event>) {
+    pub(crate) fn schedule_at(&mut self, at: Time, priority: Priority, event: impl Into<Event>) {
         // Counted here, where the kind of event is known at compile time.
         let event = event.into();
         self.events += u64::from(event.is_counted());
@@ -71,7 +71,7 @@ impl<'a> Context<'a> {
 
     /// Like [`Context::at`], but `rank` decides the order within the instant.
     #[inline(always)]
-    pub(crate) fn at_ranked(
+    pub(crate) fn schedule_ranked(
         &mut self,
         at: Time,
         priority: Priority,
@@ -85,8 +85,13 @@ impl<'a> Context<'a> {
 
     /// Schedules an event `delay` from now.
     #[inline(always)]
-    pub(crate) fn after(&mut self, delay: Duration, priority: Priority, event: impl Into<Event>) {
-        self.at(self.now() + delay, priority, event);
+    pub(crate) fn schedule_after(
+        &mut self,
+        delay: Duration,
+        priority: Priority,
+        event: impl Into<Event>,
+    ) {
+        self.schedule_at(self.now() + delay, priority, event);
     }
 
     /// For how many events of the full traffic an event of a key counts that happens now.
@@ -97,7 +102,12 @@ impl<'a> Context<'a> {
 
     /// Adds the response to an operation to the fingerprint.
     #[inline]
-    pub(crate) fn count_response(&mut self, rng_stream: RngStream, at: Time, version: Version) {
+    pub(crate) fn fingerprint_response(
+        &mut self,
+        rng_stream: RngStream,
+        at: Time,
+        version: Version,
+    ) {
         let label = at.label() ^ u64::from(version.number()).rotate_right(20);
         let hash = rng_stream.substream(label).bits();
         // A sum does not depend on the order in which an execution finds the responses.
@@ -106,38 +116,42 @@ impl<'a> Context<'a> {
 
     /// Records a step of a key if the key is traced. Calls `what` only in this case.
     #[inline]
-    pub(crate) fn note(
+    pub(crate) fn record_step(
         &mut self,
         namespace: NamespaceIx,
         key: KeyId,
-        what: impl FnOnce() -> StepKind,
+        make_step: impl FnOnce() -> StepKind,
     ) {
         if let Some(tracer) = &mut self.tracer
-            && tracer.watches(namespace, key)
+            && tracer.traces_key(namespace, key)
         {
-            tracer.note(Step {
+            tracer.record(TraceStep {
                 at: self.pending.now(),
-                what: what(),
+                kind: make_step(),
             });
         }
     }
 
     /// Like [`Context::note`], for a step of a request that may be a probe.
     #[inline]
-    pub(crate) fn note_request(&mut self, subject: Subject, what: impl FnOnce() -> StepKind) {
-        if !subject.is_probe {
-            self.note(subject.namespace, subject.key, what);
+    pub(crate) fn record_request_step(
+        &mut self,
+        tag: MessageTag,
+        make_step: impl FnOnce() -> StepKind,
+    ) {
+        if !tag.is_probe {
+            self.record_step(tag.namespace, tag.key, make_step);
         }
     }
 
     /// Records a step that concerns all keys of a namespace, if one of them is traced.
-    pub(crate) fn note_for_all_keys(&mut self, namespace: NamespaceIx, what: StepKind) {
+    pub(crate) fn record_namespace_step(&mut self, namespace: NamespaceIx, kind: StepKind) {
         if let Some(tracer) = &mut self.tracer
-            && tracer.is_in(namespace)
+            && tracer.traces_namespace(namespace)
         {
-            tracer.note(Step {
+            tracer.record(TraceStep {
                 at: self.pending.now(),
-                what,
+                kind,
             });
         }
     }
@@ -145,9 +159,9 @@ impl<'a> Context<'a> {
     /// Records that a message is sent. Without a delay, sender and receiver share a location and no
     /// message is needed.
     #[inline]
-    pub(crate) fn note_sent(
+    pub(crate) fn record_sent(
         &mut self,
-        subject: Subject,
+        tag: MessageTag,
         Endpoints { from, to }: Endpoints,
         delay: Option<Duration>,
         payload: Payload,
@@ -156,8 +170,8 @@ impl<'a> Context<'a> {
             && let Some(delay) = delay
         {
             let arrives = Some(self.now() + delay);
-            self.note_request(subject, || StepKind::Sent {
-                trace_id: subject.trace_id(),
+            self.record_request_step(tag, || StepKind::Sent {
+                trace_id: tag.trace_id(),
                 from,
                 to,
                 arrives,
@@ -168,9 +182,9 @@ impl<'a> Context<'a> {
 
     /// Records that a fault drops a message.
     #[cold]
-    pub(crate) fn note_lost(&mut self, subject: Subject, Endpoints { from, to }: Endpoints) {
-        self.note_request(subject, || StepKind::Lost {
-            trace_id: subject.trace_id(),
+    pub(crate) fn record_lost(&mut self, tag: MessageTag, Endpoints { from, to }: Endpoints) {
+        self.record_request_step(tag, || StepKind::Lost {
+            trace_id: tag.trace_id(),
             from,
             to,
         });

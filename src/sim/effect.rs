@@ -4,8 +4,8 @@
 //! routes at the same simulated instant, once the subsystem has returned.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
-use edgelag_model::cache::Snapshot;
-use edgelag_model::replication::{Applied, Position, StrongRead};
+use edgelag_model::cache::ReadResponse;
+use edgelag_model::replication::{AppliedVersion, LogPosition, StrongRead};
 
 use crate::event::{CacheId, FetchId, FlowId, OpId, Requester, Waiter};
 use crate::oracle::ResponseSource;
@@ -22,19 +22,19 @@ pub(crate) enum Effect {
     Probe(Probe),
 
     // Responses, on their way back.
-    FromReplicas(Requester, Snapshot),
+    FromReplicas(Requester, ReadResponse),
     /// A replica attaches its position in the log to its response, for a session token.
-    AttachPosition(OpId, Position),
+    AttachPosition(OpId, LogPosition),
     /// A location has the result of an operation.
-    Respond(OpId, Snapshot, ResponseSource),
+    Respond(OpId, ReadResponse, ResponseSource),
     /// A probe has returned a version, or has failed.
     Probed(Probe, Option<Version>),
 
     // Work that a subsystem resumes after the consequences of its earlier effects.
     /// A cache serves a hit, after sending the refresh that it triggered.
-    ServeHit(CacheId, Waiter, Snapshot, ResponseSource),
+    ServeHit(CacheId, Waiter, ReadResponse, ResponseSource),
     /// A cache passes the result of its fetch on to a fetch of the cache in front.
-    Relay(CacheId, FetchId, Snapshot),
+    Relay(CacheId, FetchId, ReadResponse),
     /// A flow requests the next key of its current step.
     RequestKey(FlowId, u16),
 
@@ -46,7 +46,7 @@ pub(crate) enum Effect {
     FetchDelivered(FetchDelivery),
     /// A coordinator has given a write its version.
     Issued(NamespaceIx, StartedWrite, Option<Box<WriteTags>>),
-    Applied(NamespaceIx, Applied),
+    Applied(NamespaceIx, AppliedVersion),
     Committed(Commit),
 }
 
@@ -93,7 +93,7 @@ pub(crate) struct Commit {
 pub(crate) struct Effects {
     /// The next effect is on top, except that those from `ordered` on are still in emission order.
     stack: Vec<Effect>,
-    ordered: usize,
+    ordered_len: usize,
 }
 
 impl Effects {
@@ -109,11 +109,11 @@ impl Effects {
 
     #[inline]
     pub(crate) fn pop(&mut self) -> Option<Effect> {
-        if self.stack.len() > self.ordered + 1 {
-            self.stack[self.ordered..].reverse();
+        if self.stack.len() > self.ordered_len + 1 {
+            self.stack[self.ordered_len..].reverse();
         }
         let effect = self.stack.pop()?;
-        self.ordered = self.stack.len();
+        self.ordered_len = self.stack.len();
         Some(effect)
     }
 }

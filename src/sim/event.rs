@@ -7,7 +7,7 @@ use edgelag_model::cache::Tier;
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::replication::{Message, Participant};
 
-use crate::hold::{ExchangeId, Hold};
+use crate::hold::{Hold, ReplicaOpId};
 
 /// The index of an operation in its slab.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -120,7 +120,7 @@ slab_indices!(
     ResponseId,
     ComputedReadId,
     FlowId,
-    ExchangeId,
+    ReplicaOpId,
     ChangeId,
     WaitingPurgeId
 );
@@ -167,7 +167,7 @@ pub(crate) struct ProbedWriteId(pub(crate) u32);
 
 /// The index of a followed write in the slab of its namespace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct FollowedWriteId {
+pub(crate) struct TrackedWriteId {
     pub(crate) namespace: NamespaceIx,
     pub(crate) write: u32,
 }
@@ -207,7 +207,7 @@ pub(crate) enum MembershipChange {
 /// A point in the course of a fault.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FaultPhase {
-    Begins,
+    Starts,
     Detected,
     Ends,
 }
@@ -218,12 +218,12 @@ pub(crate) enum ObserverEvent {
     /// Probes read a committed write. `delay` is an index into the delays after a commit.
     ProbeDue { write: ProbedWriteId, delay: u16 },
     /// A followed write commits, if writes were simulated before reads.
-    Follow(FollowedWriteId),
+    Track(TrackedWriteId),
     /// Checks whether a location would serve a followed write. `reader` is an index into the
     /// observed locations.
-    CheckVisibility { write: FollowedWriteId, reader: u16 },
+    CheckVisibility { write: TrackedWriteId, reader: u16 },
     /// Starts the hypothetical reads of a [`Question`](crate::Question).
-    AskQuestion,
+    StartWhatIf,
 }
 
 /// An event of the clients.
@@ -257,7 +257,7 @@ pub(crate) enum ClientEvent {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CacheEvent {
     /// A cache sends a fetch that has waited for the previous one of its key.
-    FetchBegins(FetchId),
+    FetchStarts(FetchId),
     /// A fetch reaches the upper tier.
     AtUpperTier(FetchId),
     /// The upper tier's response arrives, or the fetch times out without one.

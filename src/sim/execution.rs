@@ -8,9 +8,9 @@ edgelag_base::named! {
     pub enum Execution {
         /// Splits a trial by location or by key where the parts are independent.
         #[default]
-        Direct = "direct",
+        Partitioned = "direct",
         /// Simulates every message as an event, in order of time. The reference for the direct
         /// execution.
-        General = "general",
+        Sequential = "general",
     }
 }

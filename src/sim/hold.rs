@@ -2,16 +2,16 @@
 
 /// The index of an exchange in its slab. It is valid only while somebody has a [`Hold`] on it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct ExchangeId(pub(crate) u32);
+pub(crate) struct ReplicaOpId(pub(crate) u32);
 
 /// A counted reference to an exchange. It cannot be copied, so it is released at most once.
 #[derive(Debug)]
 #[must_use = "the exchange stays alive until the hold is released"]
-pub(crate) struct Hold(ExchangeId);
+pub(crate) struct Hold(ReplicaOpId);
 
 impl Hold {
     #[inline]
-    pub(crate) fn id(&self) -> ExchangeId {
+    pub(crate) fn id(&self) -> ReplicaOpId {
         self.0
     }
 }
@@ -22,7 +22,7 @@ pub(crate) struct Holds(u32);
 
 impl Holds {
     #[inline]
-    pub(crate) fn acquire(&mut self, id: ExchangeId) -> Hold {
+    pub(crate) fn acquire(&mut self, id: ReplicaOpId) -> Hold {
         self.0 += 1;
         Hold(id)
     }

@@ -3,14 +3,14 @@
 use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Version};
 use edgelag_model::case::Case;
 
-use crate::counters::Observations;
-use crate::direct::by_location;
+use crate::counters::TrialResult;
 use crate::execution::Execution;
 use crate::group::commits::Oracle;
 use crate::oracle::Ledger;
-use crate::runs::{run_general, run_prepared, run_recorded};
+use crate::partitioned::by_location;
+use crate::runs::{run_prepared, run_recorded, run_sequential};
 use crate::trace::Tracer;
-use crate::trial::{OnProgress, Part, Trial};
+use crate::trial::{OnProgress, OpScope, Trial};
 use crate::trial_error::TrialError;
 use crate::world::World;
 
@@ -21,7 +21,7 @@ pub use crate::runs::TracedTrial;
 ///
 /// # Errors
 /// If the trial exceeds a limit.
-pub fn run_by_location(case: &Case, trial: u32, by_key: bool) -> Result<Observations, TrialError> {
+pub fn run_by_location(case: &Case, trial: u32, by_key: bool) -> Result<TrialResult, TrialError> {
     let trial = Trial::new(case, trial, &|_| true);
     let max_reads_by_key = if by_key { f64::INFINITY } else { -1.0 };
     by_location::run(&trial, max_reads_by_key, 1, &|_| true)
@@ -37,7 +37,7 @@ pub fn run_with_garbage_collection(
     trial: u32,
     execution: Execution,
     garbage_collection: GarbageCollection,
-) -> Result<Observations, TrialError> {
+) -> Result<TrialResult, TrialError> {
     let mut trial = Trial::new(case, trial, &|_| true);
     trial.garbage_collection = garbage_collection;
     run_prepared(trial, execution, 1, &|_| true)
@@ -53,14 +53,14 @@ pub fn freed_commits(
 ) -> Result<Option<u64>, TrialError> {
     let mut trial = Trial::new(case, 0, &|_| true);
     trial.garbage_collection = garbage_collection;
-    let mut world = World::new(&trial, Part::Everything);
+    let mut world = World::new(&trial, OpScope::Everything);
     world.run(&|_| true)?;
 
     let ledgers = world
         .groups
         .iter()
         .filter_map(|group| group.commits.live_ledger());
-    Ok((!world.has_given_up()).then(|| ledgers.map(Ledger::freed).sum()))
+    Ok((!world.needs_rerun()).then(|| ledgers.map(Ledger::freed).sum()))
 }
 
 /// Runs the traffic of one trial without a sample, but gives all keys this weight. Leaves out what
@@ -73,20 +73,20 @@ pub fn run_with_weight(
     trial: u32,
     weight: u64,
     on_progress: &OnProgress,
-) -> Result<Observations, TrialError> {
+) -> Result<TrialResult, TrialError> {
     let mut trial = Trial::new(case, trial, on_progress);
-    trial.weight_without_sample = weight;
+    trial.default_weight = weight;
     trial.garbage_collection = GarbageCollection::Never;
 
     // Like a sampled trial, it runs in order of time.
-    Ok(run_general(&trial, on_progress)?.expect("nothing is freed"))
+    Ok(run_sequential(&trial, on_progress)?.expect("nothing is freed"))
 }
 
 /// The versions of a key at the end of a trial.
 #[derive(Clone, Debug)]
 pub struct FinalVersions {
     /// The version at each replica.
-    pub held: Vec<Version>,
+    pub per_replica: Vec<Version>,
     /// Whether a newer version than that of the first replica has committed.
     pub is_outdated: bool,
 }
@@ -97,24 +97,27 @@ pub struct FinalVersions {
 /// If the trial exceeds a limit.
 pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, TrialError> {
     let trial = Trial::new(case, trial, &|_| true);
-    let mut world = World::new(&trial, Part::Everything);
+    let mut world = World::new(&trial, OpScope::Everything);
     world.run(&|_| true)?;
 
-    let namespace = &world.groups[0];
-    let Oracle::Live(ledger) = &namespace.commits.oracle else {
+    let group = &world.groups[0];
+    let Oracle::Live(ledger) = &group.commits.oracle else {
         unreachable!("a trial by general execution has a live ledger")
     };
 
     let mut versions = Vec::new();
-    for key in (0..namespace.spec.catalog.count() as u32).map(KeyId) {
-        let held: Vec<Version> = namespace
+    for key in (0..group.spec.catalog.count() as u32).map(KeyId) {
+        let per_replica: Vec<Version> = group
             .placement
             .replicas()
-            .filter(|&replica| !namespace.spec.policy.is_arbiter(replica))
-            .map(|replica| namespace.replicas.latest_version(replica, key))
+            .filter(|&replica| !group.spec.policy.is_arbiter(replica))
+            .map(|replica| group.replicas.latest_version(replica, key))
             .collect();
-        let is_outdated = ledger.is_superseded(key, held[0]);
-        versions.push(FinalVersions { held, is_outdated });
+        let is_outdated = ledger.is_superseded(key, per_replica[0]);
+        versions.push(FinalVersions {
+            per_replica,
+            is_outdated,
+        });
     }
     Ok(versions)
 }

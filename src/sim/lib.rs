@@ -11,11 +11,11 @@ mod change_streams;
 mod client;
 mod context;
 pub mod counters;
-mod direct;
 mod event;
 pub mod event_queue;
 mod execution;
 mod faults;
+mod partitioned;
 
 mod effect;
 mod flow;
@@ -48,15 +48,15 @@ mod write_log;
 
 pub use edgelag_model::cache::Tier;
 pub use execution::Execution;
-pub use live::{Holder, Live, OutsideOperation, live};
-pub use observer::{HypotheticalRead, Question};
+pub use live::{ExternalOperation, Holder, LiveTrial, live};
+pub use observer::{HypotheticalRead, WhatIfQuery};
 pub use runs::{
-    TracedKey, ask, record_trial, record_trial_until, record_trial_while, run_trial, trace_key,
-    trace_key_alone, trace_key_until,
+    TracedKey, record_trial, record_trial_until, record_trial_while, run_trial, run_what_if,
+    trace_key, trace_key_alone, trace_key_until,
 };
 pub use session::history::{
     ChangeVersions, FailedFlow, History, Record, RecordState, Staleness, Status, WriteProgress,
 };
-pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};
+pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, StepKind, TraceId, TraceStep};
 pub use trial::OnProgress;
 pub use trial_error::{Overrun, TrialError};

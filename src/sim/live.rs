@@ -7,8 +7,8 @@
 
 use rustc_hash::FxHashSet;
 
-use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx, Time, Version};
-use edgelag_model::cache::{Demand, Tier};
+use edgelag_base::{ClientGroupIx, Duration, KeyId, LocationIx, NamespaceIx, Time, Version};
+use edgelag_model::cache::{LookupMode, Tier};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 
@@ -18,29 +18,29 @@ use crate::requests::{Request, RowTtls};
 use crate::session::history::Record;
 use crate::session::recorder::Recorder;
 use crate::trial::arrival::{Arrival, NextArrival, sub_cache};
-use crate::trial::{Part, Trial};
+use crate::trial::{OpScope, Trial};
 use crate::trial_error::TrialError;
 use crate::world::World;
 
 /// A trial in progress.
-pub struct Live<'a> {
+pub struct LiveTrial<'a> {
     world: World<'a>,
     /// Everything until this time has happened, including the events at this instant.
     now: Time,
     /// Number of operations so far, by population.
-    begun: Vec<u64>,
+    op_counts: Vec<u64>,
     /// The operations that have not been taken, in order of time.
-    operations: Vec<(Time, OutsideOperation)>,
+    operations: Vec<(Time, ExternalOperation)>,
     /// The keys that have been written from outside.
-    written: FxHashSet<(NamespaceIx, KeyId)>,
+    written_keys: FxHashSet<(NamespaceIx, KeyId)>,
 }
 
 /// An operation that comes from outside the simulation, or from a simulated client.
 #[derive(Clone, Copy, Debug)]
-pub struct OutsideOperation {
+pub struct ExternalOperation {
     /// Its clients; for those outside, see
-    /// [`Population::is_outside`](edgelag_model::case::Population::is_outside).
-    pub population: PopulationIx,
+    /// [`ClientGroup::is_external`](edgelag_model::case::ClientGroup::is_external).
+    pub client_group: ClientGroupIx,
     /// The location at which it enters.
     pub location: LocationIx,
     /// The key that it reads or writes.
@@ -67,25 +67,25 @@ pub enum Holder {
 }
 
 /// Starts a trial, simulates it until time zero, and passes it to `session`.
-pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(Live) -> T) -> T {
+pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(LiveTrial) -> T) -> T {
     let trial = Trial::new(case, trial, &|_| true);
-    let mut world = World::new(&trial, Part::Everything);
+    let mut world = World::new(&trial, OpScope::Everything);
     world.observers = None;
-    world.clients.recorder = Some(Recorder::for_outside(case));
+    world.clients.recorder = Some(Recorder::for_external_clients(case));
 
-    let mut live = Live {
+    let mut live = LiveTrial {
         world,
         now: Time::MIN,
-        begun: vec![0; case.populations.len()],
+        op_counts: vec![0; case.client_groups.len()],
         operations: Vec::new(),
-        written: FxHashSet::default(),
+        written_keys: FxHashSet::default(),
     };
     live.run_while(|next| next < (Time::ZERO, Priority(0)));
     live.now = Time::ZERO;
     session(live)
 }
 
-impl Live<'_> {
+impl LiveTrial<'_> {
     /// The simulated time until which everything has happened.
     pub fn now(&self) -> Time {
         self.now
@@ -93,25 +93,26 @@ impl Live<'_> {
 
     /// The time of the next event, if any.
     pub fn next_event(&self) -> Option<Time> {
-        self.next().map(|(at, _)| at)
+        self.peek_next().map(|(at, _)| at)
     }
 
     /// The operations since the last call, with their times. Those of closed loops are not
     /// included: a replay repeats them.
-    pub fn take_operations(&mut self) -> Vec<(Time, OutsideOperation)> {
+    pub fn take_operations(&mut self) -> Vec<(Time, ExternalOperation)> {
         std::mem::take(&mut self.operations)
     }
 
     /// Simulated clients no longer read a key, until it is written again.
     pub fn forget(&mut self, namespace: NamespaceIx, key: KeyId) {
-        self.written.remove(&(namespace, key));
+        self.written_keys.remove(&(namespace, key));
     }
 
-    /// Begins an operation one nanosecond from now. Returns its number, for [`Live::record`].
-    pub fn begin(&mut self, operation: OutsideOperation) -> usize {
-        let namespace = self.world.context.trial.case.populations[operation.population].namespace;
+    /// Begins an operation one nanosecond from now. Returns its number, for [`LiveTrial::record`].
+    pub fn start(&mut self, operation: ExternalOperation) -> usize {
+        let namespace =
+            self.world.context.trial.case.client_groups[operation.client_group].namespace;
         if operation.kind != OpKind::Read {
-            self.written.insert((namespace, operation.key));
+            self.written_keys.insert((namespace, operation.key));
         }
 
         let at = self.now + Duration::from_nanos(1);
@@ -119,23 +120,23 @@ impl Live<'_> {
         self.run_while(|event| event <= (at, next.arrival.priority()));
         self.now = at;
 
-        let number = self.records().len();
-        self.enter(next, operation);
-        number
+        let index = self.records().len();
+        self.submit(next, operation);
+        index
     }
 
     /// The arrival of an operation, with the random stream that its row would have in a trace.
-    fn next_arrival(&mut self, at: Time, operation: &OutsideOperation) -> NextArrival {
+    fn next_arrival(&mut self, at: Time, operation: &ExternalOperation) -> NextArrival {
         let trial = self.world.context.trial;
-        let population = operation.population;
-        let row_number = self.begun[population];
-        self.begun[population] += 1;
+        let client_group = operation.client_group;
+        let row_number = self.op_counts[client_group];
+        self.op_counts[client_group] += 1;
 
         let rng_stream = trial
             .streams
-            .replayed(population.index())
+            .trace_replay(client_group.index())
             .substream(row_number);
-        let namespace = &trial.case.namespaces[trial.case.populations[population].namespace];
+        let namespace = &trial.case.namespaces[trial.case.client_groups[client_group].namespace];
         NextArrival {
             arrival: Arrival {
                 at,
@@ -144,20 +145,20 @@ impl Live<'_> {
                 sub_cache: sub_cache(namespace, rng_stream),
                 kind: operation.kind,
             },
-            population,
+            client_group,
             location: operation.location,
         }
     }
 
-    /// Begins an operation, and notes it for [`Live::take_operations`].
-    fn enter(&mut self, next: NextArrival, operation: OutsideOperation) {
+    /// Begins an operation, and notes it for [`LiveTrial::take_operations`].
+    fn submit(&mut self, next: NextArrival, operation: ExternalOperation) {
         self.operations.push((next.arrival.at, operation));
 
         let ttls = RowTtls {
             cache: operation.ttl,
             value: operation.expires,
         };
-        self.world.clients().enter(next, Some(ttls));
+        self.world.clients().submit(next, Some(ttls));
         self.world.route_effects();
     }
 
@@ -172,7 +173,7 @@ impl Live<'_> {
     /// If too many requests wait for servers, or if timers fire more often on the way than they may
     /// in a whole trial.
     pub fn advance(&mut self, to: Time) -> Result<(), TrialError> {
-        self.run_within_budget(|live| live.next().is_some_and(|(at, _)| at <= to))?;
+        self.run_within_budget(|live| live.peek_next().is_some_and(|(at, _)| at <= to))?;
         self.now = self.now.max(to);
         self.world.stations.check_limit()
     }
@@ -196,7 +197,7 @@ impl Live<'_> {
 
     /// What a read at a location would return now. Of several caches, the first one counts, and of
     /// several routes an arbitrary one.
-    pub fn would_return(
+    pub fn peek_read(
         &self,
         namespace: NamespaceIx,
         location: LocationIx,
@@ -212,18 +213,18 @@ impl Live<'_> {
             if let Some(cache) = tiers.serving(tier, location).next()
                 && let Some(hit) = tiers
                     .get(cache)
-                    .decide(key, Demand::Any, self.now)
+                    .decide(key, LookupMode::Any, self.now)
                     .action
                     .hit()
             {
                 return (
-                    group.without_expired(key, hit.snapshot, self.now).version,
+                    group.apply_expiry(key, hit.response, self.now).version,
                     holder,
                 );
             }
         }
 
-        let upper = self.world.context.upper_to_ask(namespace, location);
+        let upper = self.world.context.available_upper(namespace, location);
         let read = Request::new(namespace, upper.unwrap_or(location), key, group.stream);
         (group.version_on_route(read, self.now), Holder::Replica)
     }
@@ -234,8 +235,8 @@ impl Live<'_> {
     }
 
     /// The time and priority of the next event or arrival.
-    fn next(&self) -> Option<(Time, Priority)> {
-        let arrival = self.world.clients.arrivals.next();
+    fn peek_next(&self) -> Option<(Time, Priority)> {
+        let arrival = self.world.clients.arrivals.peek();
         let event = self.world.context.pending.peek();
         arrival.into_iter().chain(event).min()
     }
@@ -256,14 +257,14 @@ impl Live<'_> {
 
     /// Handles events as long as the next one meets a condition.
     fn run_while(&mut self, condition: impl Fn((Time, Priority)) -> bool) {
-        while self.next().is_some_and(&condition) {
+        while self.peek_next().is_some_and(&condition) {
             self.step();
         }
     }
 
     /// Handles the next event or arrival. Returns `false` if neither remains.
     fn step(&mut self) -> bool {
-        if let Some(arrival) = self.world.clients.arrivals.next()
+        if let Some(arrival) = self.world.clients.arrivals.peek()
             && self
                 .world
                 .context
@@ -271,7 +272,7 @@ impl Live<'_> {
                 .peek()
                 .is_none_or(|event| arrival < event)
         {
-            self.begin_simulated();
+            self.start_simulated();
             return true;
         }
         self.world.step()
@@ -279,23 +280,26 @@ impl Live<'_> {
 
     /// Begins the next operation of a simulated client, unless its key has not been written from
     /// outside: nobody knows that key yet, and its absence must not be cached.
-    fn begin_simulated(&mut self) {
+    fn start_simulated(&mut self) {
         let trial = self.world.context.trial;
-        let drawn = self.world.clients.arrivals.pop(trial);
-        let namespace = trial.case.populations[drawn.population].namespace;
-        if !self.written.contains(&(namespace, drawn.arrival.key)) {
+        let candidate = self.world.clients.arrivals.pop(trial);
+        let namespace = trial.case.client_groups[candidate.client_group].namespace;
+        if !self
+            .written_keys
+            .contains(&(namespace, candidate.arrival.key))
+        {
             return;
         }
 
-        let operation = OutsideOperation {
-            population: drawn.population,
-            location: drawn.location,
-            key: drawn.arrival.key,
-            kind: drawn.arrival.kind,
+        let operation = ExternalOperation {
+            client_group: candidate.client_group,
+            location: candidate.location,
+            key: candidate.arrival.key,
+            kind: candidate.arrival.kind,
             ttl: None,
             expires: None,
         };
-        let next = self.next_arrival(drawn.arrival.at, &operation);
-        self.enter(next, operation);
+        let next = self.next_arrival(candidate.arrival.at, &operation);
+        self.submit(next, operation);
     }
 }

@@ -2,11 +2,11 @@
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream};
 
-use crate::trace::RequestTrace;
+use crate::trace::TraceId;
 
 /// The request to which a message belongs, and the key that it concerns.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Subject {
+pub(crate) struct MessageTag {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
     /// The random stream of the request, which also identifies it.
@@ -14,10 +14,10 @@ pub(crate) struct Subject {
     pub(crate) is_probe: bool,
 }
 
-impl Subject {
+impl MessageTag {
     /// The name of the request in a trace.
-    pub(crate) fn trace_id(self) -> RequestTrace {
-        RequestTrace::new(self.rng_stream)
+    pub(crate) fn trace_id(self) -> TraceId {
+        TraceId::new(self.rng_stream)
     }
 }
 

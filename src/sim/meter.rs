@@ -1,17 +1,17 @@
 //! Checks reads against the commits, and counts what happens in a namespace.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
-use edgelag_model::cache::{Snapshot, Tier};
+use edgelag_model::cache::{ReadResponse, Tier};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::price::CostItem;
 use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
-use crate::counters::{CompletedRead, NamespaceTally, Segmented, weighted};
+use crate::counters::{CompletedRead, NamespaceCounters, Segmented, weighted};
 use crate::group::ReplicaGroup;
 use crate::group::commits::Oracle;
-use crate::oracle::{CommitReader, ResponseSource, Verdict};
+use crate::oracle::{CommitReader, ReadCheck, ResponseSource};
 use crate::requests::CheckedRead;
 use crate::trial::Trial;
 use crate::trial::value_sizes::ValueSizes;
@@ -20,11 +20,11 @@ use crate::trial::value_sizes::ValueSizes;
 pub(crate) struct Meter<'a> {
     spec: &'a Namespace,
     sizes: &'a ValueSizes<'a>,
-    pub(crate) tally: Segmented<NamespaceTally>,
+    pub(crate) counters: Segmented<NamespaceCounters>,
     /// Speeds up searches in the commits, if writes were simulated before reads.
     commit_reader: Option<CommitReader>,
     /// Whether a read has needed a freed commit, so that its verdict may be wrong.
-    pub(crate) needs_freed: bool,
+    pub(crate) needs_freed_commit: bool,
     /// For each location, whether its edge caches have a limited capacity. Empty if none has.
     bounded_edges: Vec<bool>,
     /// Whether to count the bytes of responses, because egress has a price.
@@ -38,9 +38,9 @@ impl<'a> Meter<'a> {
         Meter {
             spec,
             sizes: &trial.sizes[index],
-            tally: empty_tally(trial, index),
+            counters: empty_counters(trial, index),
             commit_reader: None,
-            needs_freed: false,
+            needs_freed_commit: false,
             bounded_edges: bounded_edges(trial.case, index),
             counts_response_bytes: price.is_some_and(|price| price.charges(CostItem::Egress)),
         }
@@ -49,7 +49,7 @@ impl<'a> Meter<'a> {
     /// Prepares for reads from the beginning of the trial, at other locations.
     pub(crate) fn rewind(&mut self) {
         if let Some(reader) = &mut self.commit_reader {
-            reader.restart();
+            reader.rewind();
         }
     }
 
@@ -63,43 +63,46 @@ impl<'a> Meter<'a> {
 
     /// Counts what only the final state of the replicas reveals.
     pub(crate) fn count_final_state(&mut self, trial: &Trial, group: &mut ReplicaGroup) {
-        group.count_lost_writes(trial, &mut self.tally);
+        group.count_lost_writes(trial, &mut self.counters);
 
         if let Some(updates) = &group.commits.updates {
-            self.tally.total.updates_kept = updates.count_kept_updates();
+            self.counters.total.updates_kept = updates.count_kept_updates();
         }
-        if let Some(kept) = group.count_kept_updates(trial) {
-            self.tally.total.updates_kept = kept;
+        if let Some(updates_kept) = group.count_kept_updates(trial) {
+            self.counters.total.updates_kept = updates_kept;
         }
     }
 
-    pub(crate) fn into_tally(mut self) -> Segmented<NamespaceTally> {
-        self.tally.finish();
-        self.tally
+    pub(crate) fn into_counters(mut self) -> Segmented<NamespaceCounters> {
+        self.counters.finish();
+        self.counters
     }
 
     /// Checks a read of `key` that began at `invoked` and returns a version at `at`.
     #[inline(always)]
-    pub(crate) fn verdict(
+    pub(crate) fn check_read(
         &mut self,
         group: &ReplicaGroup,
         key: KeyId,
         version: Version,
-        invoked: Time,
-        at: Time,
-    ) -> Verdict {
+        started_at: Time,
+        ended_at: Time,
+    ) -> ReadCheck {
         match &group.commits.oracle {
             Oracle::Live(ledger) => {
-                self.needs_freed |= ledger.needs_freed(key, version, invoked);
-                ledger.check(key, version, invoked, at)
+                self.needs_freed_commit |= ledger.needs_freed(key, version, started_at);
+                ledger.check(key, version, started_at, ended_at)
             }
-            Oracle::Merged(ledger) => {
-                ledger.check(key, group.replicas.included(version), invoked, at)
-            }
+            Oracle::Merged(ledger) => ledger.check(
+                key,
+                group.replicas.version_vector(version),
+                started_at,
+                ended_at,
+            ),
             Oracle::Past(history) => self
                 .commit_reader
                 .get_or_insert_with(|| CommitReader::new(history.clone()))
-                .check(key, version, invoked, at),
+                .check(key, version, started_at, ended_at),
         }
     }
 
@@ -111,8 +114,14 @@ impl<'a> Meter<'a> {
         location: LocationIx,
         key: KeyId,
         read: &CheckedRead,
-    ) -> Verdict {
-        let verdict = self.verdict(group, key, read.snapshot.version, read.invoked, read.at);
+    ) -> ReadCheck {
+        let check = self.check_read(
+            group,
+            key,
+            read.read_response.version,
+            read.started_at,
+            read.at,
+        );
 
         if read.measured {
             self.count_response(group, key, read);
@@ -122,31 +131,38 @@ impl<'a> Meter<'a> {
                     read.source,
                     ResponseSource::Hit | ResponseSource::Revalidating
                 );
-                self.count_bounded_edge_lookup(location, key, is_hit, read.since, read.weight);
+                self.count_bounded_edge_lookup(
+                    location,
+                    key,
+                    is_hit,
+                    read.latency_start,
+                    read.weight,
+                );
             } else if read.source == ResponseSource::Fetched {
-                self.tally
-                    .record(read.since, |tally| tally.local_fetches += read.weight);
+                self.counters.record(read.latency_start, |counters| {
+                    counters.local_fetches += read.weight
+                });
             }
         }
 
-        let completed = CompletedRead {
+        let completed_read = CompletedRead {
             kind: read.kind,
-            invoked: read.invoked,
-            began: read.since,
-            verdict,
-            is_absent: read.snapshot.is_not_found(),
-            first_tier: self.spec.first_rules().map(|_| read.source),
+            attempt_started_at: read.started_at,
+            started_at: read.latency_start,
+            check,
+            is_absent: read.read_response.is_not_found(),
+            first_tier: self.spec.first_tier_spec().map(|_| read.source),
             is_from_cache: !matches!(
                 read.source,
                 ResponseSource::Fetched | ResponseSource::Coalesced
-            ) || read.snapshot.relayed_at > read.snapshot.read_at,
-            cause: group.cause(key, read.source, read.snapshot, verdict),
-            latency: (read.kind == OpKind::Read).then(|| read.at.since(read.since)),
+            ) || read.read_response.relayed_at > read.read_response.read_at,
+            cause: group.cause(key, read.source, read.read_response, check),
+            latency: (read.kind == OpKind::Read).then(|| read.at.since(read.latency_start)),
             measured: read.measured,
             weight: read.weight,
         };
-        self.tally.count_read(location, &completed);
-        verdict
+        self.counters.count_read(location, &completed_read);
+        check
     }
 
     /// Counts what a measured read has returned: its siblings and its bytes.
@@ -155,16 +171,17 @@ impl<'a> Meter<'a> {
         if matches!(group.commits.oracle, Oracle::Merged(_))
             && matches!(self.spec.conflicts, ConflictsSpec::Siblings)
         {
-            let siblings = group.replicas.siblings(read.snapshot.version);
-            self.tally.record(read.since, |tally| {
-                tally.count_siblings(read.kind, siblings, read.weight);
+            let siblings = group.replicas.siblings(read.read_response.version);
+            self.counters.record(read.latency_start, |counters| {
+                counters.count_siblings(read.kind, siblings, read.weight);
             });
         }
 
-        if self.counts_response_bytes && !read.snapshot.is_not_found() {
+        if self.counts_response_bytes && !read.read_response.is_not_found() {
             let bytes = weighted(self.sizes.get(key).as_u64(), read.weight);
-            self.tally
-                .record(read.since, |tally| tally.answered_bytes += bytes);
+            self.counters.record(read.latency_start, |counters| {
+                counters.answered_bytes += bytes
+            });
         }
     }
 
@@ -183,8 +200,8 @@ impl<'a> Meter<'a> {
         }
 
         let bytes = self.sizes.get(key).as_u64();
-        self.tally.record(now, |tally| {
-            tally
+        self.counters.record(now, |counters| {
+            counters
                 .bounded_cache(Tier::Edge as usize, location)
                 .count(bytes, is_hit, weight);
         });
@@ -196,7 +213,7 @@ impl<'a> Meter<'a> {
         &mut self,
         location: LocationIx,
         key: KeyId,
-        response: Snapshot,
+        response: ReadResponse,
         is_from_leader: bool,
         strong: Option<StrongRead>,
         weight: u64,
@@ -208,17 +225,17 @@ impl<'a> Meter<'a> {
             0
         };
 
-        self.tally.record(response.read_at, |tally| {
-            let counts = tally.location(location);
+        self.counters.record(response.read_at, |counters| {
+            let counts = counters.location(location);
             counts
                 .routing
                 .at_primary
-                .count_times(is_from_leader, weight);
+                .count_weighted(is_from_leader, weight);
 
             counts.origin_bytes += weighted(bytes, weight);
             if let Some(price) = &self.spec.price {
                 let is_strong = strong.is_some() || self.spec.policy.reads_are_fresh();
-                tally.further_units.origin_requests +=
+                counters.further_units.origin_requests +=
                     weighted(price.read_units(bytes, is_strong) - 1, weight);
             }
         });
@@ -237,14 +254,14 @@ impl<'a> Meter<'a> {
         };
 
         let bytes = self.sizes.get(key).as_u64();
-        self.tally.record(now, |tally| {
+        self.counters.record(now, |counters| {
             if is_delete {
-                tally.further_units.deletes +=
-                    weighted(price.further_units(CostItem::Deletes, bytes), weight);
+                counters.further_units.deletes +=
+                    weighted(price.extra_units(CostItem::Deletes, bytes), weight);
             } else {
-                tally.further_units.writes +=
-                    weighted(price.further_units(CostItem::Writes, bytes), weight);
-                tally.written_bytes += weighted(bytes, weight);
+                counters.further_units.writes +=
+                    weighted(price.extra_units(CostItem::Writes, bytes), weight);
+                counters.written_bytes += weighted(bytes, weight);
             }
         });
     }
@@ -253,7 +270,7 @@ impl<'a> Meter<'a> {
 /// For each location, whether its edge caches have a limited capacity. Empty if none has.
 fn bounded_edges(case: &Case, index: NamespaceIx) -> Vec<bool> {
     let namespace = &case.namespaces[index];
-    if !namespace.limits_edge_caches() {
+    if !namespace.has_limited_edge_caches() {
         return Vec::new();
     }
 
@@ -264,12 +281,12 @@ fn bounded_edges(case: &Case, index: NamespaceIx) -> Vec<bool> {
 }
 
 /// A tally with room for every location that has clients or observers of the namespace.
-fn empty_tally(trial: &Trial, index: NamespaceIx) -> Segmented<NamespaceTally> {
+fn empty_counters(trial: &Trial, index: NamespaceIx) -> Segmented<NamespaceCounters> {
     let case = trial.case;
     let spec = &case.namespaces[index];
     let measured_locations = case
         .clients(index)
-        .flat_map(|population| &population.at)
+        .flat_map(|client_group| &client_group.at)
         .chain(&spec.visibility.from)
         .chain(&spec.visibility.readers)
         .copied();

@@ -7,11 +7,11 @@ use edgelag_model::network::Leg;
 
 use crate::context::Context;
 use crate::event::{Event, FaultPhase};
-use crate::faults::connections::patience;
+use crate::faults::connections::retransmit_limit;
 use crate::faults::{Dropped, Faults, Transmission};
 use crate::message::Endpoints;
 use crate::priority;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// The locations that a read passes if its coordinator sends it back to the requester, who asks
 /// another one.
@@ -52,9 +52,12 @@ impl Context<'_> {
         rng_stream: RngStream,
     ) -> Result<Option<Duration>, Dropped> {
         if let Some(faults) = self.active_faults() {
-            let sent = self.transmission(namespace, ends, Duration::ZERO, rng_stream);
-            let leaves = self.now() + faults.retransmission_delay(&sent)?;
-            if self.first_outage(namespace, ends.from, leaves).is_some() {
+            let transmission = self.transmission(namespace, ends, Duration::ZERO, rng_stream);
+            let departs_at = self.now() + faults.retransmission_delay(&transmission)?;
+            if self
+                .first_outage(namespace, ends.from, departs_at)
+                .is_some()
+            {
                 return Err(Dropped);
             }
         }
@@ -66,10 +69,10 @@ impl Context<'_> {
     pub(crate) fn first_outage(
         &self,
         namespace: NamespaceIx,
-        at: LocationIx,
-        leaves: Time,
+        location: LocationIx,
+        departs_at: Time,
     ) -> Option<Time> {
-        if leaves <= self.now() {
+        if departs_at <= self.now() {
             return None;
         }
 
@@ -77,9 +80,9 @@ impl Context<'_> {
         let replicas = &self.trial.case.namespaces[namespace].placement.at;
         faults
             .next_start(self.now(), |effect| {
-                effect.takes_down(at, namespace, replicas).is_some()
+                effect.takes_down(location, namespace, replicas).is_some()
             })
-            .filter(|&outage| outage <= leaves)
+            .filter(|&outage| outage <= departs_at)
     }
 
     /// Adds the effect of faults to `delay`. They can also delay a request within one location.
@@ -93,8 +96,8 @@ impl Context<'_> {
         rng_stream: RngStream,
     ) -> Result<Option<Duration>, Dropped> {
         let base = delay.unwrap_or_default();
-        let sent = self.transmission(namespace, ends, base, rng_stream);
-        match faults.extra_delay(sent)? {
+        let transmission = self.transmission(namespace, ends, base, rng_stream);
+        match faults.extra_delay(transmission)? {
             Duration::ZERO => Ok(delay),
             extra => Ok(Some(base + extra)),
         }
@@ -126,19 +129,19 @@ impl Context<'_> {
         redirection: Redirection,
         rng_stream: RngStream,
     ) -> Result<Duration, Dropped> {
-        let back = self.message_delay(
+        let to_requester = self.message_delay(
             namespace,
             Leg::Response,
             Endpoints::new(redirection.old, redirection.requester),
-            Purpose::CoordinatorDown.of(rng_stream),
+            StreamLabel::CoordinatorDown.stream(rng_stream),
         )?;
-        let out = self.message_delay(
+        let to_coordinator = self.message_delay(
             namespace,
             Leg::Request,
             Endpoints::new(redirection.requester, redirection.new),
-            Purpose::CoordinatorUp.of(rng_stream),
+            StreamLabel::CoordinatorUp.stream(rng_stream),
         )?;
-        Ok(back.unwrap_or_default() + out.unwrap_or_default())
+        Ok(to_requester.unwrap_or_default() + to_coordinator.unwrap_or_default())
     }
 
     /// Describes to the faults a message that is sent now, and would take `delay` without them.
@@ -156,14 +159,14 @@ impl Context<'_> {
             at: self.now(),
             delay,
             rng_stream,
-            patience: patience(&self.trial.case.namespaces[namespace]),
+            retransmit_limit: retransmit_limit(&self.trial.case.namespaces[namespace]),
         }
     }
 
     /// Whether a location cannot serve clients of a namespace: the site or its edge caches are
     /// down.
     #[inline]
-    pub(crate) fn is_closed(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
+    pub(crate) fn is_unavailable(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
         let Some(faults) = self.active_faults() else {
             return false;
         };
@@ -177,12 +180,12 @@ impl Context<'_> {
         let Some(faults) = self.active_faults() else {
             return false;
         };
-        faults.added_delay(location) > Duration::ZERO || self.is_closed(namespace, location)
+        faults.added_delay(location) > Duration::ZERO || self.is_unavailable(namespace, location)
     }
 
     /// The upper cache that a location asks; `None` if there is none, or if it is known to be down
     /// or unreachable.
-    pub(crate) fn upper_to_ask(
+    pub(crate) fn available_upper(
         &self,
         namespace: NamespaceIx,
         location: LocationIx,
@@ -207,18 +210,25 @@ impl Context<'_> {
     }
 
     /// If a fault that ends now took a link down, its connections stay silent for a while.
-    pub(crate) fn schedule_reconnection(&mut self, ended: Occurrence) {
+    pub(crate) fn schedule_reconnection(&mut self, occurrence: Occurrence) {
         let case = self.trial.case;
-        let fault = ended.fault;
+        let fault = occurrence.fault;
         if let FaultEffect::Link {
             ends,
             impairment: LinkImpairment::Down,
         } = &case.faults[usize::from(fault)].effect
             && let Some(faults) = &mut self.faults
         {
-            let resume =
-                faults.silence_connections(ends, ended, case.traffic_end().max(ended.until));
-            self.at(resume, priority::WRITE, Event::ConnectionsResume { fault });
+            let resumes_at = faults.stall_connections(
+                ends,
+                occurrence,
+                case.traffic_end().max(occurrence.until),
+            );
+            self.schedule_at(
+                resumes_at,
+                priority::WRITE,
+                Event::ConnectionsResume { fault },
+            );
         }
     }
 
@@ -235,8 +245,8 @@ impl Context<'_> {
 
         for (index, occurrence) in occurrences {
             let phases = [
-                (FaultPhase::Begins, occurrence.from),
-                (FaultPhase::Detected, occurrence.detected),
+                (FaultPhase::Starts, occurrence.from),
+                (FaultPhase::Detected, occurrence.detected_at),
                 (FaultPhase::Ends, occurrence.until),
             ];
             for (phase, at) in phases {
@@ -248,7 +258,7 @@ impl Context<'_> {
                     occurrence: index,
                     phase,
                 };
-                self.at(at, priority::WRITE, event);
+                self.schedule_at(at, priority::WRITE, event);
             }
         }
     }

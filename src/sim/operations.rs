@@ -12,7 +12,7 @@ use crate::id_slab::IdSlab;
 use crate::oracle::ClientId;
 use crate::request_record::{RequestRecords, WriteTags};
 use crate::requests::Operation;
-use crate::session::tokens::{Required, TokenRequirement};
+use crate::session::tokens::{RequiredState, TokenRequirement};
 use crate::session::users::Users;
 use crate::trial::Trial;
 
@@ -39,19 +39,21 @@ impl<'w> Operations<'w> {
     #[inline]
     pub(crate) fn weight(&self, operation: &Operation) -> u64 {
         // Most trials have no weights, and the record is rarely in the CPU cache.
-        if self.trial.sample.is_none() && self.trial.weight_without_sample == 1 {
+        if self.trial.sample.is_none() && self.trial.default_weight == 1 {
             return 1;
         }
 
-        let began = self.requests.latency_start(operation);
-        self.trial.weight(operation.namespace, operation.key, began) * self.thinning(operation)
+        let started_at = self.requests.latency_start(operation);
+        self.trial
+            .weight(operation.namespace, operation.key, started_at)
+            * self.thinning(operation)
     }
 
     /// How many reads of its own key an operation stands for.
     #[inline]
     pub(crate) fn thinning(&self, operation: &Operation) -> u64 {
         self.requests
-            .of(operation)
+            .for_operation(operation)
             .map_or(1, |record| record.thinning)
     }
 
@@ -61,7 +63,7 @@ impl<'w> Operations<'w> {
         let read = self.get(id);
         ReplicaRead {
             requester: Requester::Read(id),
-            request: read.request().thinned(self.thinning(read)),
+            request: read.request().with_thinning(self.thinning(read)),
             measured_at: read.client.measured.then_some(read.location),
             on_behalf_of: Some(id),
             strong: None,
@@ -71,7 +73,7 @@ impl<'w> Operations<'w> {
     /// The cache TTL that a read sets for the value it fetches. An update's TTL is for its put.
     #[inline]
     pub(crate) fn fetch_ttl(&self, read: &Operation) -> Option<Duration> {
-        let record = self.requests.of(read)?;
+        let record = self.requests.for_operation(read)?;
         if read.client.kind == OpKind::Read && record.rpc(read.rng_stream).sets_ttls {
             record.ttls.cache
         } else {
@@ -81,9 +83,9 @@ impl<'w> Operations<'w> {
 
     /// `None` if the write has no record.
     pub(crate) fn write_tags(&self, write: &Operation) -> Option<WriteTags> {
-        let record = self.requests.of(write)?;
+        let record = self.requests.for_operation(write)?;
         Some(WriteTags {
-            population: write.client.population,
+            client_group: write.client.group,
             ttls: record.ttls,
             history: record.rpc(write.rng_stream).history,
             change: record.change,
@@ -93,14 +95,14 @@ impl<'w> Operations<'w> {
     /// The version that a read of a flow names, if it does.
     #[inline]
     pub(crate) fn named_version(&self, read: &Operation) -> Option<VersionName> {
-        self.requests.of(read)?.step?.named_version
+        self.requests.for_operation(read)?.step?.named_version
     }
 
     /// Where a read goes if it is the fallback of a step, or within `primary_after_write` of a
     /// write.
     #[inline]
     pub(crate) fn strong_read(&self, read: &Operation, now: Time) -> Option<StrongRead> {
-        let record = self.requests.of(read)?;
+        let record = self.requests.for_operation(read)?;
         if let Some(fallback) = record.step.and_then(|step| step.fallback) {
             return Some(fallback);
         }
@@ -113,7 +115,7 @@ impl<'w> Operations<'w> {
     #[inline]
     pub(crate) fn has_token(&self, operation: &Operation) -> bool {
         self.users.is_some()
-            && self.trial.case.populations[operation.client.population]
+            && self.trial.case.client_groups[operation.client.group]
                 .token
                 .is_some()
     }
@@ -126,11 +128,11 @@ impl<'w> Operations<'w> {
             return None;
         }
 
-        let seen = self
+        let last_seen = self
             .users?
-            .seen(self.user(read)?, read.namespace, read.key)?;
+            .seen_version(self.user(read)?, read.namespace, read.key)?;
         // Whoever has the value knows when it expires.
-        Some(Version::present(seen.number()))
+        Some(Version::present(last_seen.number()))
     }
 
     /// What a read's session token requires of a replica, which may follow a log.
@@ -139,24 +141,24 @@ impl<'w> Operations<'w> {
         read: &Operation,
         has_log: bool,
     ) -> Option<TokenRequirement> {
-        let population = read.client.population;
-        let token = self.trial.case.populations[population].token?;
+        let client_group = read.client.group;
+        let token = self.trial.case.client_groups[client_group].token?;
 
         let required = if has_log && token.covers == TokenScope::Log {
-            Required::Position(self.users?.position(self.user(read)?, read.namespace))
+            RequiredState::Position(self.users?.position(self.user(read)?, read.namespace))
         } else {
-            Required::Version(self.required_version(read)?)
+            RequiredState::Version(self.required_version(read)?)
         };
         Some(TokenRequirement {
             required,
-            population,
+            client_group,
             when_behind: token.when_behind,
-            tried: 0,
+            redirects: 0,
         })
     }
 
     #[inline]
     fn user(&self, operation: &Operation) -> Option<ClientId> {
-        self.requests.of(operation)?.user
+        self.requests.for_operation(operation)?.user
     }
 }

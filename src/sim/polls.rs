@@ -6,11 +6,11 @@ use std::ops::Range;
 use edgelag_base::{Duration, NamespaceIx, ReplicaIx, Time};
 use edgelag_model::faults::Occurrence;
 
-use crate::counters::Observations;
+use crate::counters::TrialResult;
 use crate::trial::Trial;
 
 /// Adds the polls of the measured time to the counts of each namespace.
-pub(crate) fn count_polls_of_followers(trial: &Trial, observations: &mut Observations) {
+pub(crate) fn count_follower_polls(trial: &Trial, result: &mut TrialResult) {
     for (position, namespace) in trial.case.namespaces.iter().enumerate() {
         let Some(timer) = namespace.policy.poll_timer() else {
             continue;
@@ -25,7 +25,7 @@ pub(crate) fn count_polls_of_followers(trial: &Trial, observations: &mut Observa
 
         let index = NamespaceIx::from_position(position);
         let stream = trial.stream(namespace);
-        let tally = &mut observations.namespaces[position];
+        let counters = &mut result.namespaces[position];
         for follower in namespace
             .placement
             .replicas()
@@ -37,9 +37,9 @@ pub(crate) fn count_polls_of_followers(trial: &Trial, observations: &mut Observa
                     let rounds =
                         timer.count(follower, stream, start..start + Duration::from_nanos(nanos));
                     let polls = u128::from(sources) * u128::from(rounds);
-                    tally.record(start, |tally| {
-                        tally.polls += polls;
-                        tally.further_units.origin_requests += polls;
+                    counters.record(start, |counters| {
+                        counters.polls += polls;
+                        counters.further_units.origin_requests += polls;
                     });
                 });
             }

@@ -8,7 +8,7 @@ use crate::event_queue::{EventRank, Priority};
 /// Messages and effects of writes, faults, and changes of membership.
 pub(crate) const WRITE: Priority = Priority(0);
 /// New writes.
-pub(crate) const WRITE_BEGINS: Priority = Priority(1);
+pub(crate) const WRITE_STARTS: Priority = Priority(1);
 /// Purges of caches. They come after write-throughs, whichever was sent first.
 pub(crate) const PURGE: Priority = Priority(2);
 /// Requests of reads to the replicas, and responses from the replicas or the upper tier.
@@ -18,13 +18,13 @@ pub(crate) const READ_REQUEST: Priority = Priority(4);
 /// Reads that reach their location after an access delay.
 pub(crate) const READ_ARRIVES: Priority = Priority(5);
 /// New reads and updates, and timers of clients.
-pub(crate) const READ_BEGINS: Priority = Priority(6);
+pub(crate) const READ_STARTS: Priority = Priority(6);
 /// Observers, after everything else.
 pub(crate) const OBSERVER: Priority = Priority(7);
 
 /// The rank of the response to a read. Responses come in the order of the numbers of their
 /// requests.
-pub(crate) const fn rank_of_response(request: u32) -> EventRank {
+pub(crate) const fn response_rank(request: u32) -> EventRank {
     EventRank {
         number: request,
         part: 0,
@@ -32,7 +32,7 @@ pub(crate) const fn rank_of_response(request: u32) -> EventRank {
 }
 
 /// The rank of a voter's confirmation of the leader: after the response to the same request.
-pub(crate) const fn rank_of_confirmation(request: u32, voter: ReplicaIx) -> EventRank {
+pub(crate) const fn confirmation_rank(request: u32, voter: ReplicaIx) -> EventRank {
     EventRank {
         number: request,
         part: 1 + voter.0 as u8,

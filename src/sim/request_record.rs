@@ -12,14 +12,14 @@ use std::ops::{Index, IndexMut};
 
 use slab::Slab;
 
-use edgelag_base::{LocationIx, PopulationIx, RngStream, Time};
+use edgelag_base::{ClientGroupIx, LocationIx, RngStream, Time};
 use edgelag_model::cache::VersionName;
-use edgelag_model::replication::{Position, StrongRead};
+use edgelag_model::replication::{LogPosition, StrongRead};
 
 use crate::event::{ClosedLoopId, FlowId, OpId, RequestId};
 use crate::oracle::ClientId;
 use crate::requests::{Operation, RowTtls};
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// The records of all requests in progress that have one.
 #[derive(Default)]
@@ -42,7 +42,7 @@ impl RequestRecords {
 
     /// The record of an operation; `None` if it has needed none so far.
     #[inline]
-    pub(crate) fn of(&self, operation: &Operation) -> Option<&RequestRecord> {
+    pub(crate) fn for_operation(&self, operation: &Operation) -> Option<&RequestRecord> {
         Some(&self[operation.request_id?])
     }
 
@@ -50,9 +50,9 @@ impl RequestRecords {
     #[inline]
     pub(crate) fn latency_start(&self, operation: &Operation) -> Time {
         let earlier = self
-            .of(operation)
+            .for_operation(operation)
             .and_then(|record| record.earlier_attempts);
-        earlier.map_or(operation.invoked, |earlier| earlier.since)
+        earlier.map_or(operation.started_at, |earlier| earlier.latency_start)
     }
 
     /// The record with an id that may be outdated, such as that of a timer. It may be gone, or
@@ -63,7 +63,7 @@ impl RequestRecords {
 
     /// The position of an operation's current attempt in the history; `None` if it is not recorded.
     pub(crate) fn history(&self, operation: &Operation) -> Option<HistoryIx> {
-        self.of(operation)?.current.history
+        self.for_operation(operation)?.current.history
     }
 
     /// Records that the client has its final result.
@@ -113,9 +113,9 @@ pub(crate) struct RequestRecord {
     /// The client in a closed loop that continues when the request ends.
     pub(crate) closed_loop: Option<ClosedLoopId>,
     /// The step of a flow to which it belongs, until it has its own response or failure.
-    pub(crate) step: Option<PartOfStep>,
+    pub(crate) step: Option<StepPart>,
     /// The change of its flow. A write can get its version after the flow has given up.
-    pub(crate) change: Option<PartOfChange>,
+    pub(crate) change: Option<ChangePart>,
     /// The times to live that it sets; [`Rpc::sets_ttls`] says where they apply.
     pub(crate) ttls: RowTtls,
     /// For how many reads of its key it stands; 1 unless it is a thinned read of a hot key.
@@ -221,7 +221,7 @@ pub(crate) struct Rpc {
     /// Whether the TTLs of the request apply: not to hedged copies, and not after its success.
     pub(crate) sets_ttls: bool,
     /// The position in the log that a replica has sent with its response, for a session token.
-    pub(crate) position: Position,
+    pub(crate) position: LogPosition,
 }
 
 impl Rpc {
@@ -233,7 +233,7 @@ impl Rpc {
             is_in_flight: false,
             is_awaited: true,
             sets_ttls: true,
-            position: Position::START,
+            position: LogPosition::START,
         }
     }
 }
@@ -244,7 +244,7 @@ pub(crate) struct EarlierAttempts {
     pub(crate) count: u8,
     /// The time from which the latency counts: the start of the first attempt, plus all think times
     /// between gets and puts since.
-    pub(crate) since: Time,
+    pub(crate) latency_start: Time,
 }
 
 /// The timeout and the hedging of one attempt.
@@ -253,16 +253,16 @@ pub(crate) struct AttemptTimer {
     /// A copy of the operation as its client sent it, to hedge it or to let it fail.
     pub(crate) original: OpId,
     /// Tells its events from those of attempts that have ended: timers are never canceled.
-    pub(crate) number: u32,
+    pub(crate) generation: u32,
 }
 
 /// What a write takes along from its record, because it can take effect after its client is gone.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct WriteTags {
-    pub(crate) population: PopulationIx,
+    pub(crate) client_group: ClientGroupIx,
     pub(crate) ttls: RowTtls,
     pub(crate) history: Option<HistoryIx>,
-    pub(crate) change: Option<PartOfChange>,
+    pub(crate) change: Option<ChangePart>,
 }
 
 /// The index of a record in the history of a trial.
@@ -271,10 +271,10 @@ pub(crate) struct HistoryIx(pub(crate) u32);
 
 /// The position of a request in a step of a flow.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct PartOfStep {
+pub(crate) struct StepPart {
     pub(crate) flow: FlowId,
     /// The position of its key among those of the step.
-    pub(crate) nth: u16,
+    pub(crate) key_index: u16,
     /// The random stream that all keys of the step share.
     pub(crate) shared_stream: RngStream,
     /// Where it goes, if it is the last resort of its step.
@@ -282,28 +282,28 @@ pub(crate) struct PartOfStep {
     pub(crate) named_version: Option<VersionName>,
 }
 
-impl PartOfStep {
+impl StepPart {
     /// The random stream of its first RPC.
-    pub(crate) fn own_stream(&self) -> RngStream {
-        stream_of_key(self.shared_stream, self.nth)
+    pub(crate) fn first_rpc_stream(&self) -> RngStream {
+        step_key_stream(self.shared_stream, self.key_index)
     }
 }
 
 /// The random stream of the `nth` key of a step.
-pub(crate) fn stream_of_key(step: RngStream, nth: u16) -> RngStream {
-    if nth == 0 {
+pub(crate) fn step_key_stream(step: RngStream, key_index: u16) -> RngStream {
+    if key_index == 0 {
         step
     } else {
-        Purpose::FurtherKey.nth(step, nth)
+        StreamLabel::ExtraKey.nth(step, key_index)
     }
 }
 
 /// The position of a write in the change of its flow.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct PartOfChange {
+pub(crate) struct ChangePart {
     pub(crate) change: ChangeNumber,
     /// The position of its key among those of its step.
-    pub(crate) nth: u16,
+    pub(crate) key_index: u16,
 }
 
 /// Identifies the writes of one flow. A flow that begins later has a greater number.

@@ -4,20 +4,20 @@
 use rand::RngExt;
 
 use edgelag_base::{
-    Duration, Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Time, Version,
+    ClientGroupIx, Duration, Failure, KeyId, LocationIx, NamespaceIx, RngStream, Time, Version,
 };
-use edgelag_model::cache::{Snapshot, Tier};
+use edgelag_model::cache::{ReadResponse, Tier};
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::OpKind;
 
 use crate::event::{CacheId, ProbedWriteId, RequestId};
 use crate::event_queue::Priority;
-use crate::oracle::{ResponseSource, Verdict};
+use crate::oracle::{ReadCheck, ResponseSource};
 use crate::priority;
-use crate::trace::{RequestTrace, StepKind};
-use crate::trial::sample::Copies;
-use crate::trial::streams::Purpose;
+use crate::trace::{StepKind, TraceId};
+use crate::trial::sample::SampleWeightKey;
+use crate::trial::streams::StreamLabel;
 
 /// One RPC of a client, on its way to the response. All else about its
 /// request is in the [`RequestRecord`](crate::request_record::RequestRecord).
@@ -36,7 +36,7 @@ pub(crate) struct Operation {
     pub(crate) request_id: Option<RequestId>,
     pub(crate) rng_stream: RngStream,
     /// The start of the current attempt.
-    pub(crate) invoked: Time,
+    pub(crate) started_at: Time,
     /// For the put of an update, the version that its get returned.
     pub(crate) base: Option<Version>,
 }
@@ -45,7 +45,7 @@ pub(crate) struct Operation {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Response {
     pub(crate) operation: Operation,
-    pub(crate) snapshot: Snapshot,
+    pub(crate) result: ReadResponse,
     pub(crate) source: ResponseSource,
 }
 
@@ -53,27 +53,27 @@ impl Response {
     pub(crate) fn failed(operation: Operation, failure: Failure, now: Time) -> Response {
         Response {
             operation,
-            snapshot: Snapshot::failed(failure, now),
+            result: ReadResponse::failed(failure, now),
             source: ResponseSource::Fetched,
         }
     }
 
     /// Returns the version that a read found, or that an update's put was based on.
     pub(crate) fn version_read(&self) -> Version {
-        self.operation.base.unwrap_or(self.snapshot.version)
+        self.operation.base.unwrap_or(self.result.version)
     }
 
     /// The step that traces a successful read.
-    pub(crate) fn answered_step(&self, verdict: Verdict) -> StepKind {
+    pub(crate) fn trace_step(&self, check: ReadCheck) -> StepKind {
         let read = &self.operation;
-        StepKind::Answered {
-            trace_id: RequestTrace::new(read.rng_stream),
+        StepKind::ReadCompleted {
+            trace_id: TraceId::new(read.rng_stream),
             location: read.location,
-            sub: read.sub_cache,
-            begun: read.invoked,
+            sub_cache: read.sub_cache,
+            started_at: read.started_at,
             source: self.source,
-            snapshot: self.snapshot,
-            verdict,
+            response: self.result,
+            check,
         }
     }
 }
@@ -87,7 +87,7 @@ pub(crate) enum Phase {
 /// The origin of an operation, and how it is counted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Client {
-    pub(crate) population: PopulationIx,
+    pub(crate) group: ClientGroupIx,
     pub(crate) kind: OpKind,
     /// Whether the operation began after the warm-up.
     pub(crate) measured: bool,
@@ -110,16 +110,16 @@ impl Operation {
 
 /// Draws the sub-cache of a tier that is not the first, for a request with this random stream.
 #[inline]
-pub(crate) fn later_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: RngStream) -> u16 {
-    let purpose = match tier {
-        Tier::Upper => Purpose::UpperSub,
-        Tier::Local | Tier::Edge => Purpose::EdgeSub,
+pub(crate) fn upstream_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: RngStream) -> u16 {
+    let label = match tier {
+        Tier::Upper => StreamLabel::UpperSub,
+        Tier::Local | Tier::Edge => StreamLabel::EdgeSub,
     };
 
     // Most tiers have only one, which needs no generator.
     match namespace.tier(tier) {
         Some(rules) if rules.sub_caches > 1 => {
-            let mut rng = purpose.of(rng_stream).rng();
+            let mut rng = label.stream(rng_stream).rng();
             rng.random_range(0..rules.sub_caches)
         }
         _ => 0,
@@ -170,7 +170,7 @@ impl Request {
 
     /// The same request, standing for this many reads.
     #[inline]
-    pub(crate) fn thinned(self, thinning: u64) -> Request {
+    pub(crate) fn with_thinning(self, thinning: u64) -> Request {
         Request {
             thinning: u32::try_from(thinning).unwrap_or(u32::MAX),
             ..self
@@ -178,8 +178,8 @@ impl Request {
     }
 
     #[inline]
-    pub(crate) fn copies(&self) -> Copies {
-        Copies {
+    pub(crate) fn weight_key(&self) -> SampleWeightKey {
+        SampleWeightKey {
             namespace: self.namespace,
             key: self.key,
             thinning: self.thinning.into(),
@@ -191,14 +191,14 @@ impl Request {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CheckedRead {
     pub(crate) kind: OpKind,
-    pub(crate) invoked: Time,
+    pub(crate) started_at: Time,
     /// Start of the first attempt, from which the latency counts.
-    pub(crate) since: Time,
+    pub(crate) latency_start: Time,
     /// Whether the read began after the warm-up.
     pub(crate) measured: bool,
     /// How many reads it stands for.
     pub(crate) weight: u64,
-    pub(crate) snapshot: Snapshot,
+    pub(crate) read_response: ReadResponse,
     /// How the response was obtained.
     pub(crate) source: ResponseSource,
     /// When the response was received.
@@ -223,7 +223,7 @@ pub(crate) struct WaitingPurge {
     pub(crate) caches: CacheGroup,
     pub(crate) write: CommittedWrite,
     /// The parent of the random streams of its message.
-    pub(crate) draws: RngStream,
+    pub(crate) rng_stream: RngStream,
 }
 
 /// A value that is sent over the link of a location.
@@ -254,7 +254,7 @@ pub(crate) struct WriteThrough {
     pub(crate) at: Time,
     pub(crate) cache: CacheId,
     pub(crate) key: KeyId,
-    pub(crate) snapshot: Snapshot,
+    pub(crate) read_response: ReadResponse,
 }
 
 /// The times to live that the row of a trace, or a client outside the simulation, sets for its
@@ -271,9 +271,9 @@ pub(crate) struct RowTtls {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NewValue {
     /// The population of the writer.
-    pub(crate) by: PopulationIx,
+    pub(crate) writer: ClientGroupIx,
     /// Whether the write deletes the value.
-    pub(crate) absent: bool,
+    pub(crate) is_delete: bool,
     pub(crate) is_update: bool,
     /// The version that an update has read; `None` if the owner applies it.
     pub(crate) base: Option<Version>,
@@ -289,7 +289,7 @@ pub(crate) struct StartedWrite {
     pub(crate) from: LocationIx,
     /// Start of the client's operation. If the client had already timed out, the time at which the
     /// coordinator started the write.
-    pub(crate) began: Time,
+    pub(crate) started_at: Time,
 }
 
 /// An observer's read. It takes the same path as a client's read, but leaves no mark: it changes no
@@ -309,6 +309,6 @@ pub(crate) struct Probe {
 pub(crate) enum ProbeKind {
     /// Whether a write is visible. `delay` is an index into the delays after its commit.
     Visibility { write: ProbedWriteId, delay: u16 },
-    /// The answer to the [`Question`](crate::Question).
-    Question,
+    /// The answer to the [`WhatIf`](crate::WhatIf).
+    WhatIf,
 }

@@ -4,17 +4,17 @@ use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Time};
 use edgelag_model::case::Case;
 use edgelag_model::price::CostItem;
 
-use crate::counters::{FaultPeriod, Observations};
+use crate::counters::{FaultPeriod, TrialResult};
 use crate::execution::Execution;
 use crate::faults::Faults;
-use crate::observer::{HypotheticalRead, Observers, Question, isolated};
+use crate::observer::{HypotheticalRead, Observers, WhatIfQuery, isolated};
 use crate::session::history::History;
 use crate::session::recorder::Recorder;
 use crate::trace::{KeyTrace, Tracer};
-use crate::trial::{OnProgress, Part, Trial};
+use crate::trial::{OnProgress, OpScope, Trial};
 use crate::trial_error::TrialError;
 use crate::world::World;
-use crate::{direct, polls};
+use crate::{partitioned, polls};
 
 /// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads
 /// cannot influence writes, or keys one another; otherwise only the current thread is used.
@@ -27,7 +27,7 @@ pub fn run_trial(
     execution: Execution,
     threads: usize,
     on_progress: &OnProgress,
-) -> Result<Observations, TrialError> {
+) -> Result<TrialResult, TrialError> {
     let mut trial = Trial::new(case, trial, on_progress);
     trial.garbage_collection = GarbageCollection::WhenLarge;
     run_prepared(trial, execution, threads, on_progress)
@@ -39,14 +39,14 @@ pub(crate) fn run_prepared(
     execution: Execution,
     threads: usize,
     on_progress: &OnProgress,
-) -> Result<Observations, TrialError> {
-    let traffic_share = isolated::share_of_traffic(trial.case);
-    let on_traffic = |part: f64| on_progress(part * traffic_share);
-    let mut observations = run_traffic(&mut trial, execution, threads, &on_traffic)?;
+) -> Result<TrialResult, TrialError> {
+    let traffic_fraction = isolated::traffic_cpu_fraction(trial.case);
+    let on_traffic = |progress: f64| on_progress(progress * traffic_fraction);
+    let mut result = run_traffic(&mut trial, execution, threads, &on_traffic)?;
 
-    let on_isolated_writes = |part: f64| on_progress(part * (1.0 - traffic_share));
-    complete(&trial, &mut observations, &on_isolated_writes)?;
-    Ok(observations)
+    let on_isolated_writes = |progress: f64| on_progress(progress * (1.0 - traffic_fraction));
+    finalize(&trial, &mut result, &on_isolated_writes)?;
+    Ok(result)
 }
 
 fn run_traffic(
@@ -54,46 +54,46 @@ fn run_traffic(
     execution: Execution,
     threads: usize,
     on_progress: &OnProgress,
-) -> Result<Observations, TrialError> {
+) -> Result<TrialResult, TrialError> {
     let first_attempt = match execution {
-        Execution::General => run_general(trial, on_progress)?,
-        Execution::Direct => direct::run(trial, threads, on_progress)?,
+        Execution::Sequential => run_sequential(trial, on_progress)?,
+        Execution::Partitioned => partitioned::run(trial, threads, on_progress)?,
     };
-    if let Some(observations) = first_attempt {
-        return Ok(observations);
+    if let Some(result) = first_attempt {
+        return Ok(result);
     }
 
     // An attempt that gives up has reported all progress.
     trial.garbage_collection = GarbageCollection::Never;
-    let repeated = run_general(trial, &|_| on_progress(0.0))?;
-    Ok(repeated.expect("without garbage collection, a world never gives up"))
+    let rerun = run_sequential(trial, &|_| on_progress(0.0))?;
+    Ok(rerun.expect("without garbage collection, a world never gives up"))
 }
 
 /// Returns `None` if a freed version was needed after all.
-pub(crate) fn run_general(
+pub(crate) fn run_sequential(
     trial: &Trial,
     on_progress: &OnProgress,
-) -> Result<Option<Observations>, TrialError> {
-    World::new(trial, Part::Everything).run_to_end(on_progress)
+) -> Result<Option<TrialResult>, TrialError> {
+    World::new(trial, OpScope::Everything).run_to_end(on_progress)
 }
 
 /// Completes the measurements of the traffic with those that need no simulation of it.
-fn complete(
+fn finalize(
     trial: &Trial,
-    observations: &mut Observations,
+    result: &mut TrialResult,
     on_progress: &OnProgress,
 ) -> Result<(), TrialError> {
-    even_out_periods(trial, observations);
-    measure_storage(trial, observations);
-    polls::count_polls_of_followers(trial, observations);
-    if !isolated::draw(trial, observations, on_progress) {
+    spread_window_counts(trial, result);
+    measure_storage(trial, result);
+    polls::count_follower_polls(trial, result);
+    if !isolated::draw(trial, result, on_progress) {
         return Err(TrialError::Canceled);
     }
     Ok(())
 }
 
 /// Spreads what a sample has counted in the window of each period over the whole period.
-fn even_out_periods(trial: &Trial, observations: &mut Observations) {
+fn spread_window_counts(trial: &Trial, result: &mut TrialResult) {
     let Some(sample) = &trial.sample else {
         return;
     };
@@ -102,15 +102,15 @@ fn even_out_periods(trial: &Trial, observations: &mut Observations) {
     let draw = trial.rng_stream.named("remainders").bits();
 
     // A split key has nearly all its weight in one period of a pair.
-    let together = if sample.plan.rare_writes.is_some() {
+    let chunk_size = if sample.plan.rare_writes.is_some() {
         2
     } else {
         1
     };
-    for periods in sample.plan.periods.chunks(together) {
-        let (first, last) = (&periods[0], &periods[together - 1]);
+    for periods in sample.plan.periods.chunks(chunk_size) {
+        let (first, last) = (&periods[0], &periods[chunk_size - 1]);
         if first.weight > 1 {
-            observations.even_out(
+            result.even_out(
                 &(first.slices.start..last.slices.end),
                 &(first.times.start..last.times.end),
                 draw,
@@ -124,7 +124,7 @@ fn even_out_periods(trial: &Trial, observations: &mut Observations) {
 ///
 /// # Errors
 /// If the trial exceeds a limit.
-pub fn record_trial(case: &Case, trial: u32) -> Result<(Observations, History), TrialError> {
+pub fn record_trial(case: &Case, trial: u32) -> Result<(TrialResult, History), TrialError> {
     record_trial_while(case, trial, &|| true)
 }
 
@@ -136,38 +136,38 @@ pub fn record_trial(case: &Case, trial: u32) -> Result<(Observations, History), 
 pub fn record_trial_while(
     case: &Case,
     trial: u32,
-    is_wanted: &(dyn Fn() -> bool + Sync),
-) -> Result<(Observations, History), TrialError> {
-    let recorded = run_recorded(case, trial, None, is_wanted)?;
-    Ok((recorded.observations, recorded.history))
+    should_continue: &(dyn Fn() -> bool + Sync),
+) -> Result<(TrialResult, History), TrialError> {
+    let recording = run_recorded(case, trial, None, should_continue)?;
+    Ok((recording.result, recording.history))
 }
 
 /// The history of [`record_trial`] until a given time. Operations in progress have no end then.
 pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
     let trial = Trial::new(case, trial, &|_| true);
-    let mut world = recorded_world(&trial);
+    let mut world = recording_world(&trial);
     while world.context.now() < until && world.step() {}
     world.take_history()
 }
 
 /// A world that records all operations, and the flows that fail.
-fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
-    let mut world = World::new(trial, Part::Everything);
-    world.clients.recorder = Some(Recorder::for_everything(trial.case));
+fn recording_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
+    let mut world = World::new(trial, OpScope::Everything);
+    world.clients.recorder = Some(Recorder::for_all_operations(trial.case));
     world.clients.flows.log = Some(Box::default());
     world
 }
 
 /// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and
 /// start no fetch that others could join, but they can join a fetch in progress.
-pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead> {
+pub fn run_what_if(case: &Case, trial: u32, query: WhatIfQuery) -> Vec<HypotheticalRead> {
     let trial = Trial::new(case, trial, &|_| true);
-    let mut world = World::for_key(&trial, question.namespace, question.key);
-    let reader_count = question.from.len();
+    let mut world = World::for_key(&trial, query.namespace, query.key);
+    let reader_count = query.from.len();
 
     // The observers of the case have no influence on the result.
     world.observers = Some(Box::new(Observers::idle(&trial)));
-    world.observe(|observers, _| observers.ask(question));
+    world.observe(|observers, _| observers.schedule_what_if(query));
 
     let is_waiting = |world: &World| {
         world
@@ -232,14 +232,18 @@ pub fn trace_key_alone(
     until: Time,
 ) -> TracedKey {
     let trial = Trial::new(case, trial, &|_| true);
-    let mut world = with_tracer(World::with_reads_of(&trial, namespace, key), namespace, key);
+    let mut world = with_tracer(
+        World::with_key_reads(&trial, namespace, key),
+        namespace,
+        key,
+    );
     while world.context.now() < until && world.step() {}
     TracedKey::new(world, namespace, key)
 }
 
 /// Makes a world record everything that happens to one key.
 fn with_tracer(mut world: World, namespace: NamespaceIx, key: KeyId) -> World {
-    world.clients.recorder = Some(Recorder::for_everything(world.context.trial.case));
+    world.clients.recorder = Some(Recorder::for_all_operations(world.context.trial.case));
     world.context.tracer = Some(Box::new(Tracer::new(namespace, key)));
     world
 }
@@ -273,7 +277,7 @@ fn take_trace(world: &mut World) -> KeyTrace {
 /// The results of a trial whose operations were recorded.
 pub struct TracedTrial {
     /// The same measurements as those of [`run_trial`].
-    pub observations: Observations,
+    pub result: TrialResult,
     /// All operations of clients.
     pub history: History,
     /// Everything that happened to the traced key, if there was one.
@@ -285,20 +289,20 @@ pub(crate) fn run_recorded(
     case: &Case,
     trial: u32,
     tracer: Option<Tracer>,
-    is_wanted: &(dyn Fn() -> bool + Sync),
+    should_continue: &(dyn Fn() -> bool + Sync),
 ) -> Result<TracedTrial, TrialError> {
-    let on_progress = |_| is_wanted();
+    let on_progress = |_| should_continue();
     let trial = Trial::new(case, trial, &on_progress);
-    let mut world = recorded_world(&trial);
+    let mut world = recording_world(&trial);
     world.context.tracer = tracer.map(Box::new);
     world.run(&on_progress)?;
 
     let trace = take_trace(&mut world);
     let history = world.take_history();
-    let mut observations = world.finish_with(&history);
-    complete(&trial, &mut observations, &on_progress)?;
+    let mut result = world.finish_with(&history);
+    finalize(&trial, &mut result, &on_progress)?;
     Ok(TracedTrial {
-        observations,
+        result,
         history,
         trace,
     })
@@ -306,19 +310,15 @@ pub(crate) fn run_recorded(
 
 /// Adds up the sizes of all values that exist at the start of the trial, for namespaces with a
 /// price for storage.
-fn measure_storage(trial: &Trial, observations: &mut Observations) {
-    for (index, tally) in trial
-        .case
-        .namespace_indices()
-        .zip(&mut observations.namespaces)
-    {
+fn measure_storage(trial: &Trial, result: &mut TrialResult) {
+    for (index, counters) in trial.case.namespace_indices().zip(&mut result.namespaces) {
         let namespace = &trial.case.namespaces[index];
         let price = namespace.price.as_ref();
         if !price.is_some_and(|price| price.charges(CostItem::Storage)) {
             continue;
         }
 
-        tally.total.stored_bytes = namespace
+        counters.total.stored_bytes = namespace
             .catalog
             .initial_bytes(trial.existence_stream(index));
     }

@@ -26,13 +26,13 @@ pub struct Overrun {
     /// The text ` of the case LABEL`; empty without a sweep.
     pub(crate) case: String,
     /// What it had too much of.
-    pub(crate) excess: Excess,
+    pub(crate) excess: ExceededLimit,
 }
 
 impl Overrun {
     /// Names what was loaded up to its capacity or beyond, if that is why the trial was stopped.
-    pub fn overloaded(&self) -> Option<String> {
-        let Excess::Waiting { station, .. } = &self.excess else {
+    pub fn overloaded_resource(&self) -> Option<String> {
+        let ExceededLimit::Waiting { station, .. } = &self.excess else {
             return None;
         };
         Some(format!("the servers of {station}"))
@@ -41,13 +41,13 @@ impl Overrun {
 
 /// What a trial had too much of.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Excess {
+pub(crate) enum ExceededLimit {
     /// More requests waited for servers than `[limits] waiting` allows.
     Waiting {
         /// The simulated time at which the limit was exceeded.
         at: Time,
         /// The limit.
-        most: u64,
+        limit: u64,
         /// The name of the station with the longest queue.
         station: String,
     },
@@ -56,7 +56,7 @@ pub(crate) enum Excess {
         /// The simulated time at which this was noticed.
         at: Time,
         /// The limit.
-        most: u64,
+        limit: u64,
         /// The namespace of the most frequent timer.
         namespace: String,
         /// What that timer does, such as "deliver hints".
@@ -69,24 +69,24 @@ pub(crate) enum Excess {
         /// The simulated time at which this was noticed.
         at: Time,
         /// The share of one trial of that limit.
-        most: u64,
+        limit: u64,
     },
 }
 
 /// Continues the sentence "trial 0 was stopped".
-impl fmt::Display for Excess {
+impl fmt::Display for ExceededLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Excess::Waiting { at, most, station } => write!(
+            ExceededLimit::Waiting { at, limit, station } => write!(
                 f,
-                " at {} s of simulated time: more than {most} requests waited for servers, most of \
+                " at {} s of simulated time: more than {limit} requests waited for servers, most of \
                  them at {station}, whose load exceeds its capacity\n  = help: add `concurrency`, \
                  limit the `queue`, or raise the limit: [limits] waiting = …",
                 whole_seconds(*at)
             ),
-            Excess::Timers {
+            ExceededLimit::Timers {
                 at,
-                most,
+                limit,
                 namespace,
                 purpose,
                 key,
@@ -97,15 +97,15 @@ impl fmt::Display for Excess {
                 };
                 write!(
                     f,
-                    " at {} s of simulated time: timers fired more than {most} times, most often \
+                    " at {} s of simulated time: timers fired more than {limit} times, most often \
                      to {purpose} in namespace `{namespace}`\n  = help: {fix}, or raise the \
                      limit: [limits] timers = …",
                     whole_seconds(*at)
                 )
             }
-            Excess::ClosedLoops { at, most } => write!(
+            ExceededLimit::ClosedLoops { at, limit } => write!(
                 f,
-                " at {} s of simulated time: closed loops began more than {most} operations, a \
+                " at {} s of simulated time: closed loops began more than {limit} operations, a \
                  trial's share of the limit\n  = help: lengthen `think`, shorten the duration, or \
                  raise the limit: [limits] operations = …",
                 whole_seconds(*at)

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::Portion;
+use super::EvenSplit;
 
 /// The narrowest buckets are 2^9 = 512 wide. This width is called a unit.
 const UNIT_BITS: u32 = 9;
@@ -15,7 +15,7 @@ pub(crate) const MAX_COUNT: u128 = 1 << 52;
 
 /// A histogram lists its buckets until it has had this many additions. Then it gets an array of all
 /// buckets, which is faster, but takes up to 100 kB for times of seconds.
-const MAX_LISTED_ADDITIONS: u32 = 256;
+const MAX_SPARSE_INSERTIONS: u32 = 256;
 
 /// Relative width of the buckets.
 ///
@@ -44,7 +44,7 @@ impl Resolution {
     }
 
     /// The least value in a bucket.
-    pub const fn begin(self, bucket: usize) -> u64 {
+    pub const fn start(self, bucket: usize) -> u64 {
         if bucket == 0 { 0 } else { self.end(bucket - 1) }
     }
 
@@ -52,8 +52,8 @@ impl Resolution {
     pub(crate) const fn end(self, bucket: usize) -> u64 {
         let octave_bits = self.octave_bits();
         let octave = (bucket as u64 >> octave_bits).saturating_sub(1);
-        let begin_in_widths = bucket as u64 - (octave << octave_bits);
-        let end_in_units = (begin_in_widths + 1) << octave;
+        let start_in_widths = bucket as u64 - (octave << octave_bits);
+        let end_in_units = (start_in_widths + 1) << octave;
 
         end_in_units << UNIT_BITS
     }
@@ -72,7 +72,7 @@ impl Resolution {
     }
 
     /// The number of buckets up to the end of the octave that contains `bucket`.
-    const fn buckets_to_end_of_octave(self, bucket: usize) -> usize {
+    const fn dense_len(self, bucket: usize) -> usize {
         (bucket + 1).next_multiple_of(1 << self.octave_bits())
     }
 }
@@ -82,7 +82,7 @@ impl Resolution {
 /// Many histograms hold few values, or were read from a file and only get asked. They list their
 /// non-empty buckets, and the others have an array. Nothing outside shows which it is.
 #[derive(Clone, Deserialize)]
-#[serde(from = "Listing")]
+#[serde(from = "SparseRepr")]
 pub(crate) struct Buckets {
     resolution: Resolution,
     /// How often values were added to `listed`.
@@ -95,13 +95,13 @@ pub(crate) struct Buckets {
 
 /// The form in which [`Buckets`] are stored and printed.
 #[derive(Debug, Serialize, Deserialize)]
-struct Listing {
+struct SparseRepr {
     resolution: Resolution,
     listed: Vec<(usize, u64)>,
 }
 
-impl From<Listing> for Buckets {
-    fn from(Listing { resolution, listed }: Listing) -> Buckets {
+impl From<SparseRepr> for Buckets {
+    fn from(SparseRepr { resolution, listed }: SparseRepr) -> Buckets {
         Buckets {
             listed,
             ..Buckets::new(resolution)
@@ -111,13 +111,13 @@ impl From<Listing> for Buckets {
 
 impl Serialize for Buckets {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.listing().serialize(serializer)
+        self.to_sparse().serialize(serializer)
     }
 }
 
 impl fmt::Debug for Buckets {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.listing().fmt(formatter)
+        self.to_sparse().fmt(formatter)
     }
 }
 
@@ -157,16 +157,16 @@ impl Buckets {
     fn add_to_bucket(&mut self, bucket: usize, times: u64) {
         match self.counts.get_mut(bucket) {
             Some(count) => *count += times,
-            None => self.add_beyond_array(bucket, times),
+            None => self.add_slow(bucket, times),
         }
     }
 
     #[cold]
-    fn add_beyond_array(&mut self, bucket: usize, times: u64) {
+    fn add_slow(&mut self, bucket: usize, times: u64) {
         if times == 0 {
             return;
         }
-        if self.additions == MAX_LISTED_ADDITIONS {
+        if self.additions == MAX_SPARSE_INSERTIONS {
             self.grow_array(bucket);
             self.counts[bucket] += times;
             return;
@@ -187,7 +187,7 @@ impl Buckets {
         let listed = std::mem::take(&mut self.listed);
         let highest = listed.last().map_or(bucket, |&(last, _)| last.max(bucket));
 
-        let len = self.resolution.buckets_to_end_of_octave(highest);
+        let len = self.resolution.dense_len(highest);
         self.counts.resize(len, 0);
         for (index, count) in listed {
             self.counts[index] = count;
@@ -197,7 +197,7 @@ impl Buckets {
     /// Checks data that was read from a file. The buckets must have this resolution, must end with
     /// the octave of `highest` at the latest, and must have plausible counts.
     pub(crate) fn is_valid_for(&self, resolution: Resolution, highest: u64) -> bool {
-        let max_len = resolution.buckets_to_end_of_octave(resolution.bucket(highest));
+        let max_len = resolution.dense_len(resolution.bucket(highest));
         let total: u128 = self.counts().map(|(_, count)| u128::from(count)).sum();
 
         let is_plausible = |(index, count)| index < max_len && count > 0;
@@ -209,14 +209,17 @@ impl Buckets {
     }
 
     /// A portion of the values, which are dealt in ascending order.
-    pub(crate) fn portion(&self, portion: Portion) -> Buckets {
-        let mut dealt = Buckets::new(self.resolution);
-        let mut smaller = 0;
+    pub(crate) fn portion(&self, portion: EvenSplit) -> Buckets {
+        let mut buckets = Buckets::new(self.resolution);
+        let mut count_below = 0;
         for (index, count) in self.counts() {
-            dealt.add_to_bucket(index, portion.of(smaller + count) - portion.of(smaller));
-            smaller += count;
+            buckets.add_to_bucket(
+                index,
+                portion.split_count(count_below + count) - portion.split_count(count_below),
+            );
+            count_below += count;
         }
-        dealt
+        buckets
     }
 
     pub(crate) fn merge(&mut self, other: &Buckets) {
@@ -241,8 +244,8 @@ impl Buckets {
             .chain(self.listed.iter().copied())
     }
 
-    fn listing(&self) -> Listing {
-        Listing {
+    fn to_sparse(&self) -> SparseRepr {
+        SparseRepr {
             resolution: self.resolution,
             listed: self.counts().collect(),
         }
@@ -255,8 +258,8 @@ impl Buckets {
     /// The number of values in the buckets with these indices.
     pub(crate) fn count_in(&self, buckets: Range<usize>) -> u64 {
         if !self.counts.is_empty() {
-            let within = |index: usize| index.min(self.counts.len());
-            return self.counts[within(buckets.start)..within(buckets.end)]
+            let clamp = |index: usize| index.min(self.counts.len());
+            return self.counts[clamp(buckets.start)..clamp(buckets.end)]
                 .iter()
                 .sum();
         }
@@ -328,7 +331,7 @@ impl Buckets {
 
     pub(crate) fn bucket(&self, index: usize, count: u64) -> BucketCount {
         BucketCount {
-            first: self.resolution.begin(index),
+            first: self.resolution.start(index),
             last: self.resolution.end(index) - 1,
             count,
         }
@@ -336,7 +339,7 @@ impl Buckets {
 
     /// The memory of the counts in bytes.
     #[cfg(test)]
-    pub(crate) fn memory(&self) -> usize {
+    pub(crate) fn heap_bytes(&self) -> usize {
         size_of_val(&self.counts[..]) + size_of_val(&self.listed[..])
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::sampling_distributions::beta_cdf;
-use super::{CONFIDENCE, Estimate, SampledEstimate, TrialVariation};
+use super::{CONFIDENCE, IntervalEstimate, TrialEstimate, TrialVariation};
 
 /// A duration whose end may not have been observed.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -31,7 +31,7 @@ impl CensoredDuration {
 ///
 /// A quantile is infinite if too few durations are known to have ended. The result is empty if
 /// there are no durations.
-pub fn sampled_censored(trials: &[Vec<CensoredDuration>], shares: &[f64]) -> Vec<SampledEstimate> {
+pub fn censored_quantiles(trials: &[Vec<CensoredDuration>], levels: &[f64]) -> Vec<TrialEstimate> {
     let durations = trials.concat();
     if durations.is_empty() {
         return Vec::new();
@@ -40,15 +40,15 @@ pub fn sampled_censored(trials: &[Vec<CensoredDuration>], shares: &[f64]) -> Vec
     let steps: Arc<[KaplanMeierStep]> = kaplan_meier(&durations).into();
     let trials_with_data = trials.iter().filter(|trial| !trial.is_empty()).count();
 
-    let mut estimates = Vec::with_capacity(shares.len());
-    for &share in shares {
+    let mut estimates = Vec::with_capacity(levels.len());
+    for &q in levels {
         let quantile = CensoredQuantile {
-            share,
+            q,
             trials: trials_with_data as f64,
             steps: Arc::clone(&steps),
         };
-        estimates.push(SampledEstimate {
-            estimate: Estimate {
+        estimates.push(TrialEstimate {
+            estimate: IntervalEstimate {
                 value: quantile.value(),
                 interval: Some(quantile.interval(CONFIDENCE)),
                 trials: trials.len() as u32,
@@ -74,7 +74,7 @@ struct KaplanMeierStep {
 }
 
 impl KaplanMeierStep {
-    const BEGINNING: KaplanMeierStep = KaplanMeierStep {
+    const INITIAL: KaplanMeierStep = KaplanMeierStep {
         seconds: 0.0,
         ended: 0.0,
         uncensored: 1.0,
@@ -94,13 +94,13 @@ fn kaplan_meier(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
 
     let count = durations.len() as f64;
     let mut steps = Vec::with_capacity(durations.len());
-    let mut step = KaplanMeierStep::BEGINNING;
-    for (earlier, duration) in durations.into_iter().enumerate() {
+    let mut step = KaplanMeierStep::INITIAL;
+    for (index, duration) in durations.into_iter().enumerate() {
         step.seconds = duration.seconds();
         if duration.is_censored() {
             step.uncensored -= 1.0 / count;
         } else {
-            let at_risk = count - earlier as f64;
+            let at_risk = count - index as f64;
             step.ended += (1.0 - step.ended) / at_risk;
         }
         steps.push(step);
@@ -112,7 +112,7 @@ fn kaplan_meier(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct CensoredQuantile {
     /// Which quantile it is: 0.5 for the median.
-    share: f64,
+    q: f64,
     /// Trials with at least one observation. They are the independent units: durations within a
     /// trial may depend on each other.
     trials: f64,
@@ -122,9 +122,9 @@ pub(crate) struct CensoredQuantile {
 impl CensoredQuantile {
     fn value(&self) -> f64 {
         /// The ended share is a sum of fractions, so it may fall short of an exact share.
-        const ROUNDING: f64 = 1e-9;
+        const TOLERANCE: f64 = 1e-9;
 
-        self.first_time(|step| step.ended >= self.share - ROUNDING)
+        self.first_time(|step| step.ended >= self.q - TOLERANCE)
     }
 
     pub(crate) fn interval(&self, confidence: f64) -> (f64, f64) {
@@ -140,7 +140,7 @@ impl CensoredQuantile {
         let tail = (1.0 - confidence) / 2.0;
 
         // While significantly too few have ended, the quantile is at the next step or later.
-        let mut earliest = KaplanMeierStep::BEGINNING;
+        let mut earliest = KaplanMeierStep::INITIAL;
         for &next in self.steps.iter() {
             if !self.upper_limit_is_below(earliest, trials, tail) {
                 break;
@@ -153,8 +153,8 @@ impl CensoredQuantile {
     }
 
     /// The time of the first step that meets a condition; infinite if none does.
-    fn first_time(&self, condition: impl Fn(KaplanMeierStep) -> bool) -> f64 {
-        let first = self.steps.iter().find(|&&step| condition(step));
+    fn first_time(&self, predicate: impl Fn(KaplanMeierStep) -> bool) -> f64 {
+        let first = self.steps.iter().find(|&&step| predicate(step));
         first.map_or(f64::INFINITY, |step| step.seconds)
     }
 
@@ -162,18 +162,18 @@ impl CensoredQuantile {
     fn upper_limit_is_below(&self, step: KaplanMeierStep, trials: f64, tail: f64) -> bool {
         let observed = trials * step.uncensored;
         let ended = observed * step.ended;
-        let continuing = observed * (1.0 - step.ended);
+        let survivors = observed * (1.0 - step.ended);
 
-        continuing > 0.0 && beta_cdf(ended + 1.0, continuing, self.share) > 1.0 - tail
+        survivors > 0.0 && beta_cdf(ended + 1.0, survivors, self.q) > 1.0 - tail
     }
 
     /// Whether the lower limit of the ended share reaches the share of the quantile.
     fn lower_limit_reaches(&self, step: KaplanMeierStep, trials: f64, tail: f64) -> bool {
         let observed = trials * step.uncensored;
         let ended = observed * step.ended;
-        let continuing = observed * (1.0 - step.ended);
+        let survivors = observed * (1.0 - step.ended);
 
-        ended > 0.0 && beta_cdf(ended, continuing + 1.0, self.share) <= tail
+        ended > 0.0 && beta_cdf(ended, survivors + 1.0, self.q) <= tail
     }
 }
 
@@ -188,19 +188,19 @@ mod tests {
     /// Estimates a quantile from one duration for each trial.
     fn estimate_quantile(
         durations: impl IntoIterator<Item = CensoredDuration>,
-        share: f64,
-    ) -> Estimate {
+        q: f64,
+    ) -> IntervalEstimate {
         let trials: Vec<Vec<CensoredDuration>> = durations
             .into_iter()
             .map(|duration| vec![duration])
             .collect();
-        sampled_censored(&trials, &[share])[0].estimate
+        censored_quantiles(&trials, &[q])[0].estimate
     }
 
     /// By hand: the median of ten durations from 1 to 10 s is 5 s. Its 95% interval goes from the
     /// second to the ninth (any table of order statistics: 97.9%).
     #[test]
-    fn uncensored_data_give_the_interval_of_order_statistics() {
+    fn uncensored_interval_matches_order_statistics() {
         let median = estimate_quantile((1..=10).map(|seconds| Complete(seconds.into())), 0.5);
 
         assert_eq!(median.value, 5.0);
@@ -211,7 +211,7 @@ mod tests {
     /// 1.0, 2.7, 7.0 and 12.1. By hand, survival is 7/8, 7/8 · 4/5 = 0.7, 0.7 · 3/4 = 0.525 and
     /// 0.525 / 2 = 0.2625.
     #[test]
-    fn kaplan_and_meiers_example_is_reproduced() {
+    fn matches_published_example() {
         let months = [
             Complete(0.8),
             Censored(1.0),
@@ -228,56 +228,56 @@ mod tests {
             assert!((step.ended - expected).abs() < 1e-12, "{step:?}");
         }
 
-        for (share, expected) in [(0.3, 3.1), (0.5, 9.2), (0.7, 9.2), (0.8, f64::INFINITY)] {
-            assert_eq!(estimate_quantile(months, share).value, expected);
+        for (q, expected) in [(0.3, 3.1), (0.5, 9.2), (0.7, 9.2), (0.8, f64::INFINITY)] {
+            assert_eq!(estimate_quantile(months, q).value, expected);
         }
     }
 
     /// Ten durations that had not ended after 50 s: the median is longer, with a confidence of
     /// 1 − 0.5^10 = 99.9%. Four durations are not enough.
     #[test]
-    fn a_median_beyond_the_observed_time_is_infinite() {
-        let of_ten = estimate_quantile([Censored(50.0); 10], 0.5);
-        assert_eq!(of_ten.value, f64::INFINITY);
-        assert_eq!(of_ten.interval, Some((50.0, f64::INFINITY)));
+    fn fully_censored_median_is_infinite() {
+        let ten_trials = estimate_quantile([Censored(50.0); 10], 0.5);
+        assert_eq!(ten_trials.value, f64::INFINITY);
+        assert_eq!(ten_trials.interval, Some((50.0, f64::INFINITY)));
 
-        let of_four = estimate_quantile([Censored(50.0); 4], 0.5);
-        assert_eq!(of_four.interval, Some((0.0, f64::INFINITY)));
+        let four_trials = estimate_quantile([Censored(50.0); 4], 0.5);
+        assert_eq!(four_trials.interval, Some((0.0, f64::INFINITY)));
     }
 
     /// An exponential duration with a mean of 10 s, observed for 3 to 40 s.
     fn draw_duration(rng: &mut Rng) -> CensoredDuration {
         let duration = -10.0 * (1.0 - rng.random::<f64>()).ln();
-        let observed = rng.random_range(3.0..40.0);
+        let cutoff = rng.random_range(3.0..40.0);
 
-        if duration <= observed {
+        if duration <= cutoff {
             Complete(duration)
         } else {
-            Censored(observed)
+            Censored(cutoff)
         }
     }
 
     /// The intervals of the median (6.93 s) and of the ninth decile (23.0 s) of [`draw_duration`]
     /// contain these values in at least 95% of 2,000 runs, less three standard errors.
     #[test]
-    fn censored_intervals_contain_the_true_quantile() {
+    fn intervals_cover_true_quantile() {
         const RUNS: u64 = 2_000;
         let min_coverage = 0.95 - 3.0 * (0.95f64 * 0.05 / RUNS as f64).sqrt();
 
         for trials in [10, 40] {
-            for (share, true_value) in [(0.5, 10.0 * 2f64.ln()), (0.9, 10.0 * 10f64.ln())] {
+            for (q, true_value) in [(0.5, 10.0 * 2f64.ln()), (0.9, 10.0 * 10f64.ln())] {
                 let mut covered = 0;
                 for run in 0..RUNS {
                     let mut rng = RngStream::for_trial(run, trials).rng();
                     let durations = (0..trials).map(|_| draw_duration(&mut rng));
-                    let (low, high) = estimate_quantile(durations, share).interval.unwrap();
+                    let (low, high) = estimate_quantile(durations, q).interval.unwrap();
                     covered += u64::from(low <= true_value && true_value <= high);
                 }
 
                 let coverage = covered as f64 / RUNS as f64;
                 assert!(
                     coverage >= min_coverage,
-                    "{trials} trials, quantile {share}: {coverage}"
+                    "{trials} trials, quantile {q}: {coverage}"
                 );
             }
         }

@@ -99,13 +99,13 @@ fn best_split(bins: &[Counts]) -> Option<usize> {
     }
 
     let mut split = None;
-    let mut strongest = MIN_EVIDENCE;
+    let mut best_evidence = MIN_EVIDENCE;
     let mut left = Counts::default();
     for (length, &bin) in (1..bins.len()).zip(bins) {
         left = left + bin;
         let evidence = left.evidence_against(rate) + (total - left).evidence_against(rate);
-        if evidence > strongest {
-            strongest = evidence;
+        if evidence > best_evidence {
+            best_evidence = evidence;
             split = Some(length);
         }
     }
@@ -180,14 +180,14 @@ mod tests {
 
     /// A rate of 30 in 100 has a standard deviation of 4.6, so only the steps are significant.
     #[test]
-    fn steps_split_a_series_but_noise_does_not() {
+    fn splits_on_steps_but_not_noise() {
         let bins = per_hundred(&[100.0, 100.0, 26.0, 35.0, 31.0, 28.0, 0.0, 1.0]);
         assert_eq!(constant_runs(&bins), [0..2, 2..6, 6..8]);
     }
 
     /// The difference of two Poisson counts with a mean of 47 + 3 has a variance of 100.
     #[test]
-    fn the_standard_error_covers_both_counts() {
+    fn standard_error_includes_baseline_error() {
         let baseline = Baseline::new(&per_hundred(&[23.5, 23.5]), 1.0);
         assert_eq!(baseline.standard_error(200.0), 10.0);
     }

@@ -6,7 +6,7 @@ use super::{CONFIDENCE, InterimAnalyses, TrialVariation};
 
 /// A value over all trials with its 95% confidence interval.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize)]
-pub struct Estimate {
+pub struct IntervalEstimate {
     /// The point estimate, in the unit of the data.
     pub value: f64,
     /// The lower and the upper end of the interval; `None` if the trials do not allow one.
@@ -19,10 +19,10 @@ pub struct Estimate {
     pub n: u64,
 }
 
-impl Estimate {
+impl IntervalEstimate {
     /// An estimate for which no interval is known, such as a maximum.
-    pub const fn without_interval(value: f64, trials: usize, n: u64) -> Estimate {
-        Estimate {
+    pub const fn without_interval(value: f64, trials: usize, n: u64) -> IntervalEstimate {
+        IntervalEstimate {
             value,
             interval: None,
             trials: trials as u32,
@@ -33,8 +33,8 @@ impl Estimate {
     /// The same value as a lower bound: the trials ended before they could show how much greater
     /// the true value is. Its interval reaches from the value to infinity.
     #[must_use]
-    pub const fn into_lower_bound(self) -> Estimate {
-        Estimate {
+    pub const fn into_lower_bound(self) -> IntervalEstimate {
+        IntervalEstimate {
             interval: Some((self.value, f64::INFINITY)),
             ..self
         }
@@ -47,10 +47,12 @@ impl Estimate {
 
     /// Converts to a unit that is `size` times as large: 1e9 turns nanoseconds into seconds.
     #[must_use]
-    pub fn in_unit(self, size: f64) -> Estimate {
-        Estimate {
-            value: self.value / size,
-            interval: self.interval.map(|(low, high)| (low / size, high / size)),
+    pub fn in_unit(self, divisor: f64) -> IntervalEstimate {
+        IntervalEstimate {
+            value: self.value / divisor,
+            interval: self
+                .interval
+                .map(|(low, high)| (low / divisor, high / divisor)),
             ..self
         }
     }
@@ -59,17 +61,17 @@ impl Estimate {
 /// An estimate with its variation per trial, as needed to compare it with another estimate of the
 /// same trials.
 #[derive(Clone, PartialEq, Debug)]
-pub struct SampledEstimate {
+pub struct TrialEstimate {
     /// What reports show.
-    pub estimate: Estimate,
+    pub estimate: IntervalEstimate,
     /// The data from which the interval of the estimate is computed.
     pub variation: TrialVariation,
 }
 
-impl SampledEstimate {
+impl TrialEstimate {
     /// An estimate without a value per trial. Its differences from others have no interval.
-    pub fn without_variation(estimate: Estimate) -> SampledEstimate {
-        SampledEstimate {
+    pub fn without_variation(estimate: IntervalEstimate) -> TrialEstimate {
+        TrialEstimate {
             estimate,
             variation: TrialVariation::default(),
         }
@@ -77,7 +79,7 @@ impl SampledEstimate {
 
     /// Marks the value as known by derivation, which shrinks its interval to a point.
     #[must_use]
-    pub fn into_exact(mut self) -> SampledEstimate {
+    pub fn into_exact(mut self) -> TrialEstimate {
         self.variation = TrialVariation {
             deviations: vec![0.0; self.variation.deviations.len()],
             is_exact: true,
@@ -90,16 +92,16 @@ impl SampledEstimate {
     /// Widens the interval, because the estimate is looked at in each of several interim analyses.
     /// The intervals of differences from this estimate become wider, too.
     #[must_use]
-    pub fn with_interim_interval(mut self, analyses: InterimAnalyses) -> SampledEstimate {
+    pub fn with_interim_interval(mut self, analyses: InterimAnalyses) -> TrialEstimate {
         if analyses == InterimAnalyses::ONE {
             return self;
         }
 
         // The interval of an observed maximum ends at a bound, and owes nothing to chance.
-        let is_observed = self.variation.censored.is_none()
+        let is_hard_bound = self.variation.censored.is_none()
             && (self.estimate.is_lower_bound() || self.variation.deviations.is_empty());
         self.variation.analyses = analyses;
-        if self.estimate.interval.is_some() && !is_observed {
+        if self.estimate.interval.is_some() && !is_hard_bound {
             self.update_interval();
         }
         self
@@ -108,7 +110,7 @@ impl SampledEstimate {
     /// For a share that is caused by random events, of which this effective number was expected.
     /// Its interval is at least as wide as that number implies.
     #[must_use]
-    pub fn with_expected_events(mut self, events: f64) -> SampledEstimate {
+    pub fn with_expected_events(mut self, events: f64) -> TrialEstimate {
         self.variation.expected_events = Some(events);
         self.update_interval();
         self
@@ -116,7 +118,7 @@ impl SampledEstimate {
 
     /// For a share of a weighted sample, which has this effective number of operations.
     #[must_use]
-    pub fn with_effective_count(mut self, operations: u64) -> SampledEstimate {
+    pub fn with_effective_count(mut self, operations: u64) -> TrialEstimate {
         self.variation.effective_count = Some(operations);
         self.update_interval();
         self
@@ -125,7 +127,7 @@ impl SampledEstimate {
     /// For a rate of a weighted sample, to which one typical event adds this much. The interval
     /// allows for such events, even if the trials had only lighter ones, or none.
     #[must_use]
-    pub fn with_event_weight(mut self, weight: f64) -> SampledEstimate {
+    pub fn with_event_weight(mut self, weight: f64) -> TrialEstimate {
         self.variation.event_weight = weight;
         self.update_interval();
         self
@@ -134,7 +136,7 @@ impl SampledEstimate {
     /// Raises the upper end of a mean's interval by `tail`, in the mean's unit, to cover large values
     /// that were too rare for the trials to draw.
     #[must_use]
-    pub fn with_unseen_tail(mut self, tail: f64) -> SampledEstimate {
+    pub fn with_unseen_tail(mut self, tail: f64) -> TrialEstimate {
         self.variation.unseen_tail = tail;
         self.update_interval();
         self
@@ -142,7 +144,7 @@ impl SampledEstimate {
 
     /// Widens the interval to include a value that an equally plausible model gives.
     #[must_use]
-    pub fn covering(mut self, value: f64) -> SampledEstimate {
+    pub fn covering(mut self, value: f64) -> TrialEstimate {
         self.variation.model_range = Some(self.variation.with_model_error((value, value)));
         self.estimate.interval = self
             .estimate
@@ -153,25 +155,25 @@ impl SampledEstimate {
 
     /// Converts to a unit that is `size` times as large. Not for shares and censored durations.
     #[must_use]
-    pub fn in_unit(mut self, size: f64) -> SampledEstimate {
+    pub fn in_unit(mut self, divisor: f64) -> TrialEstimate {
         debug_assert!(
-            self.variation.independent_chances.is_none() && self.variation.censored.is_none(),
+            self.variation.effective_sample_size.is_none() && self.variation.censored.is_none(),
             "shares and censored durations have one unit only"
         );
 
-        self.estimate = self.estimate.in_unit(size);
-        self.variation.event_weight /= size;
-        self.variation.unseen_tail /= size;
+        self.estimate = self.estimate.in_unit(divisor);
+        self.variation.event_weight /= divisor;
+        self.variation.unseen_tail /= divisor;
         self.variation.model_range = self
             .variation
             .model_range
-            .map(|(low, high)| (low / size, high / size));
-        self.variation.lower_bound = self.variation.lower_bound.map(|bound| bound / size);
+            .map(|(low, high)| (low / divisor, high / divisor));
+        self.variation.lower_bound = self.variation.lower_bound.map(|bound| bound / divisor);
         for deviation in &mut self.variation.deviations {
-            *deviation /= size;
+            *deviation /= divisor;
         }
         if let Some(interval) = &mut self.variation.quantile {
-            interval.convert_to_unit(size);
+            interval.convert_to_unit(divisor);
         }
         self
     }
@@ -189,15 +191,15 @@ impl SampledEstimate {
 /// Analysis, 5th ed., §9.4: the ratio estimator). If each trial has the same n, this is the mean of
 /// the trials' ratios with the classical interval. Its upper end is higher if the trials are
 /// skewed.
-pub fn sampled_ratio(trials: &[(f64, u64)]) -> Option<SampledEstimate> {
-    let mut ratio = wide_ratio(trials)?;
+pub fn estimate_ratio(trials: &[(f64, u64)]) -> Option<TrialEstimate> {
+    let mut ratio = point_ratio(trials)?;
     ratio.variation.empty_trials = trials.iter().filter(|&&trial| trial == (0.0, 0)).count();
     ratio.update_interval();
     Some(ratio)
 }
 
 /// Returns the ratio and its deviations, but no interval yet, for an n of up to 128 bits.
-fn wide_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<SampledEstimate> {
+fn point_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<TrialEstimate> {
     let total_y: f64 = trials.iter().map(|&(y, _)| y).sum();
     let total_n: u128 = trials.iter().map(|&(_, n)| n.into()).sum();
     if total_n == 0 {
@@ -215,28 +217,28 @@ fn wide_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<SampledEstima
         ..TrialVariation::default()
     };
 
-    let estimate = Estimate {
+    let estimate = IntervalEstimate {
         value: ratio,
         interval: None,
         trials: trials.len() as u32,
         n: u64::try_from(total_n).unwrap_or(u64::MAX),
     };
-    Some(SampledEstimate {
+    Some(TrialEstimate {
         estimate,
         variation,
     })
 }
 
-/// [`sampled_ratio`] without the variation per trial.
-pub fn ratio(trials: &[(f64, u64)]) -> Option<Estimate> {
-    sampled_ratio(trials).map(|sampled| sampled.estimate)
+/// [`estimate_ratio`] without the variation per trial.
+pub fn ratio_with_interval(trials: &[(f64, u64)]) -> Option<IntervalEstimate> {
+    estimate_ratio(trials).map(|result| result.estimate)
 }
 
 /// Estimates the mean of one value for each trial; `None` if there are none.
 #[cfg(test)]
-pub(crate) fn sampled_mean(values: &[f64]) -> Option<SampledEstimate> {
+pub(crate) fn estimate_mean(values: &[f64]) -> Option<TrialEstimate> {
     let trials: Vec<(f64, u64)> = values.iter().map(|&value| (value, 1)).collect();
-    sampled_ratio(&trials)
+    estimate_ratio(&trials)
 }
 
 /// Estimates a share between 0 and 1 from a pair (hits, n) for each trial; `None` if Σ n = 0.
@@ -244,24 +246,28 @@ pub(crate) fn sampled_mean(values: &[f64]) -> Option<SampledEstimate> {
 /// `chances` is the number of independent opportunities for a hit, over all trials. If the share is
 /// 0, its interval is not 0 ± 0: it reaches up to the highest rate at which that many chances could
 /// plausibly all miss. A share of 1 is treated likewise.
-pub fn sampled_share<N: Copy + Into<u128>>(
+pub fn estimate_fraction<N: Copy + Into<u128>>(
     trials: &[(N, N)],
-    chances: u64,
-) -> Option<SampledEstimate> {
+    effective_sample_size: u64,
+) -> Option<TrialEstimate> {
     let trials: Vec<(f64, N)> = trials
         .iter()
         .map(|&(hits, n)| (hits.into() as f64, n))
         .collect();
-    let mut share = wide_ratio(&trials)?;
+    let mut fraction = point_ratio(&trials)?;
 
-    share.variation.independent_chances = Some(chances.clamp(1, share.estimate.n));
-    share.update_interval();
-    Some(share)
+    fraction.variation.effective_sample_size =
+        Some(effective_sample_size.clamp(1, fraction.estimate.n));
+    fraction.update_interval();
+    Some(fraction)
 }
 
-/// [`sampled_share`] without the variation per trial.
-pub fn share(trials: &[(u64, u64)], chances: u64) -> Option<Estimate> {
-    sampled_share(trials, chances).map(|sampled| sampled.estimate)
+/// [`estimate_fraction`] without the variation per trial.
+pub fn fraction_with_interval(
+    trials: &[(u64, u64)],
+    effective_sample_size: u64,
+) -> Option<IntervalEstimate> {
+    estimate_fraction(trials, effective_sample_size).map(|result| result.estimate)
 }
 
 #[cfg(test)]
@@ -275,8 +281,9 @@ mod tests {
     /// Mean and half-width of 3.1, 2.9, 3.4, 3.0, 2.7 with t(4, 0.975) = 2.776445:
     /// 3.02 ± 0.3213968.
     #[test]
-    fn equal_trials_give_the_classical_student_interval() {
-        let estimate = ratio(&[(3.1, 1), (2.9, 1), (3.4, 1), (3.0, 1), (2.7, 1)]).unwrap();
+    fn equal_trials_give_textbook_t_interval() {
+        let estimate =
+            ratio_with_interval(&[(3.1, 1), (2.9, 1), (3.4, 1), (3.0, 1), (2.7, 1)]).unwrap();
         let (low, high) = estimate.interval.unwrap();
         let half_width = (high - low) / 2.0;
 
@@ -290,7 +297,7 @@ mod tests {
     /// Bursts have a power law: of 1,000 trials, 100 / k² have one with 5 k events, up to k = 20.
     /// Student's interval alone ends below their mean in 12% of the runs, instead of 2.5%.
     #[test]
-    fn intervals_allow_for_bursts_that_a_run_has_missed() {
+    fn intervals_allow_for_unseen_bursts() {
         const RUNS: u32 = 2_000;
         const OPERATIONS: u64 = 1_000;
 
@@ -300,55 +307,64 @@ mod tests {
         bursts.resize(10_000, 0);
         let true_value = bursts.iter().sum::<u64>() as f64 / (10_000 * OPERATIONS) as f64;
 
-        let (mut of_means, mut of_shares, mut of_opposites) = (0, 0, 0);
+        let (mut mean_misses, mut fraction_misses, mut complement_misses) = (0, 0, 0);
         for run in 0..RUNS {
             let mut rng = RngStream::for_trial(1, run).rng();
             let events: Vec<u64> = (0..160)
                 .map(|_| bursts[rng.random_range(0..bursts.len())])
                 .collect();
 
-            let sums: Vec<_> = events.iter().map(|&it| (it as f64, OPERATIONS)).collect();
-            let hits: Vec<_> = events.iter().map(|&it| (it, OPERATIONS)).collect();
-            let others: Vec<_> = hits.iter().map(|&(it, all)| (all - it, all)).collect();
-            let ends = |estimate: Option<Estimate>| estimate.unwrap().interval.unwrap();
+            let sums: Vec<_> = events
+                .iter()
+                .map(|&count| (count as f64, OPERATIONS))
+                .collect();
+            let hits: Vec<_> = events.iter().map(|&count| (count, OPERATIONS)).collect();
+            let complements: Vec<_> = hits
+                .iter()
+                .map(|&(count, total)| (total - count, total))
+                .collect();
+            let limits = |estimate: Option<IntervalEstimate>| estimate.unwrap().interval.unwrap();
 
-            of_means += u32::from(ends(ratio(&sums)).1 < true_value);
-            of_shares += u32::from(ends(share(&hits, u64::MAX)).1 < true_value);
-            of_opposites += u32::from(ends(share(&others, u64::MAX)).0 > 1.0 - true_value);
+            mean_misses += u32::from(limits(ratio_with_interval(&sums)).1 < true_value);
+            fraction_misses +=
+                u32::from(limits(fraction_with_interval(&hits, u64::MAX)).1 < true_value);
+            complement_misses += u32::from(
+                limits(fraction_with_interval(&complements, u64::MAX)).0 > 1.0 - true_value,
+            );
         }
 
-        let misses = [of_means, of_shares, of_opposites];
-        assert!(misses.iter().all(|&it| it <= RUNS / 20), "{misses:?}");
+        let misses = [mean_misses, fraction_misses, complement_misses];
+        assert!(misses.iter().all(|&count| count <= RUNS / 20), "{misses:?}");
     }
 
     #[test]
-    fn one_trial_has_no_interval() {
-        assert_eq!(ratio(&[(3.0, 10)]).unwrap().interval, None);
+    fn single_trial_has_no_interval() {
+        assert_eq!(ratio_with_interval(&[(3.0, 10)]).unwrap().interval, None);
     }
 
     /// No event in any trial gives the Poisson bound of 3.69 events, each with its weight.
     #[test]
-    fn a_rate_allows_for_unseen_heavy_events() {
-        let rate = sampled_mean(&[0.0; 8]).unwrap().with_event_weight(2.0);
+    fn rate_allows_for_unseen_heavy_events() {
+        let rate = estimate_mean(&[0.0; 8]).unwrap().with_event_weight(2.0);
         let (low, high) = rate.estimate.interval.unwrap();
         assert!(low <= 0.0 && (high - 2.0 * 3.69).abs() < 0.1, "{high}");
     }
 
     #[test]
-    fn trials_without_values_do_not_narrow_the_interval_of_a_mean() {
+    fn empty_trials_do_not_narrow_interval() {
         let values = [(10.0, 1), (36.0, 3), (13.0, 1)];
         for count in 1..=values.len() {
             let mut trials = values[..count].to_vec();
-            let lower_end = |trials: &[(f64, u64)]| {
-                ratio(trials)
+            let lower_limit = |trials: &[(f64, u64)]| {
+                ratio_with_interval(trials)
                     .unwrap()
                     .interval
                     .map(|(low, _)| (low * 1e9).round())
             };
-            let expected = lower_end(&trials);
+            let expected = lower_limit(&trials);
 
             trials.resize(20, (0.0, 0));
-            assert_eq!(lower_end(&trials), expected, "{count} trials with values");
+            assert_eq!(lower_limit(&trials), expected, "{count} trials with values");
         }
     }
 }

@@ -5,11 +5,11 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::Portion;
+use super::EvenSplit;
 use super::buckets::{BucketCount, Buckets, CountedValue, Resolution};
 
 /// Greater values are recorded as this value: 2^62 ns, the longest span of simulated time.
-const HIGHEST: u64 = 1 << 62;
+const MAX_VALUE: u64 = 1 << 62;
 
 /// A histogram of nanoseconds or other integers, with exact count, sum, minimum and maximum. Values
 /// below 512 share a bucket.
@@ -52,7 +52,7 @@ impl Histogram {
             return;
         }
 
-        let value = value.min(HIGHEST);
+        let value = value.min(MAX_VALUE);
         self.buckets.add(value, times);
         self.sum += u128::from(value) * u128::from(times);
         self.update_extremes(value);
@@ -84,15 +84,15 @@ impl Histogram {
     /// A portion of the values, with the same distribution as far as their number allows. Unless it
     /// is empty, it has the minimum and the maximum of the whole.
     #[must_use]
-    pub fn portion(&self, portion: Portion) -> Histogram {
+    pub fn portion(&self, portion: EvenSplit) -> Histogram {
         let count = self.count();
-        if portion.of(count) == 0 {
+        if portion.split_count(count) == 0 {
             return Histogram::new(self.resolution());
         }
 
         Histogram {
             buckets: self.buckets.portion(portion),
-            sum: portion.of_sum(self.sum, count),
+            sum: portion.split_sum(self.sum, count),
             ..*self
         }
     }
@@ -100,7 +100,8 @@ impl Histogram {
     /// Whether the histogram has this resolution and consistent contents, so that it can be merged.
     /// A histogram that was read from a file may fail this check.
     pub fn is_valid_for(&self, resolution: Resolution) -> bool {
-        self.buckets.is_valid_for(resolution, HIGHEST) && (self.has_extremes() || self.count() == 0)
+        self.buckets.is_valid_for(resolution, MAX_VALUE)
+            && (self.has_extremes() || self.count() == 0)
     }
 
     fn has_extremes(&self) -> bool {
@@ -133,11 +134,11 @@ impl Histogram {
     /// The result is the middle of that value's bucket, clamped to the exact minimum and maximum.
     /// In the first bucket, which holds the values below 512, it is always the minimum. So for the
     /// values 0, 500, 500 and 500 every quantile is 0, although the maximum is 500.
-    pub fn quantile(&self, share: f64) -> Option<u64> {
-        let rank = quantile_rank(share, self.count());
+    pub fn quantile(&self, q: f64) -> Option<u64> {
+        let rank = quantile_rank(q, self.count());
         let bucket = self.buckets.at_rank(rank)?;
 
-        Some(self.middle_value(bucket))
+        Some(self.midpoint(bucket))
     }
 
     /// The number of values at or below `threshold`.
@@ -156,14 +157,14 @@ impl Histogram {
     /// The non-empty buckets in ascending order, each represented by its middle.
     pub fn buckets(&self) -> impl Iterator<Item = CountedValue> + '_ {
         self.buckets.non_empty().map(|bucket| CountedValue {
-            value: self.middle_value(bucket),
+            value: self.midpoint(bucket),
             count: bucket.count,
         })
     }
 
     /// The middle of a bucket, within the exact extremes. The first bucket counts as the minimum,
     /// because its values are usually exactly 0.
-    fn middle_value(&self, bucket: BucketCount) -> u64 {
+    fn midpoint(&self, bucket: BucketCount) -> u64 {
         if bucket.first == 0 {
             return self.min;
         }
@@ -186,8 +187,8 @@ impl Histogram {
 }
 
 /// The rank of a quantile among `count` values, counted from 1.
-fn quantile_rank(share: f64, count: u64) -> u64 {
-    ((share * count as f64).ceil() as u64).max(1)
+fn quantile_rank(q: f64, count: u64) -> u64 {
+    ((q * count as f64).ceil() as u64).max(1)
 }
 
 /// A histogram that is asked for the same quantile over and over while it grows.
@@ -232,8 +233,8 @@ impl RunningQuantile {
     }
 
     /// The same value as [`Histogram::quantile`].
-    pub fn quantile(&self, share: f64) -> Option<u64> {
-        let rank = quantile_rank(share, self.count);
+    pub fn quantile(&self, q: f64) -> Option<u64> {
+        let rank = quantile_rank(q, self.count);
         if rank > self.count {
             return None;
         }
@@ -253,8 +254,8 @@ impl RunningQuantile {
         }
         self.cursor.set(Cursor { bucket, below });
 
-        let found = self.histogram.buckets.bucket(bucket, count_at(bucket));
-        Some(self.histogram.middle_value(found))
+        let quantile_bucket = self.histogram.buckets.bucket(bucket, count_at(bucket));
+        Some(self.histogram.midpoint(quantile_bucket))
     }
 }
 
@@ -262,7 +263,7 @@ impl RunningQuantile {
 mod tests {
     use super::*;
 
-    fn histogram_of(resolution: Resolution, values: impl IntoIterator<Item = u64>) -> Histogram {
+    fn build_histogram(resolution: Resolution, values: impl IntoIterator<Item = u64>) -> Histogram {
         let mut histogram = Histogram::new(resolution);
         for value in values {
             histogram.record(value);
@@ -272,16 +273,16 @@ mod tests {
 
     /// The q-quantile of 1..=100_000 is ceil(q · 100_000).
     #[test]
-    fn quantiles_lie_within_the_promised_error() {
+    fn quantile_error_is_within_resolution() {
         for (resolution, error) in [(Resolution::Fine, 0.001), (Resolution::Coarse, 0.01)] {
-            let histogram = histogram_of(resolution, (1..=100_000).map(|micros| micros * 1_000));
+            let histogram = build_histogram(resolution, (1..=100_000).map(|micros| micros * 1_000));
 
-            for share in [0.001, 0.5, 0.9, 0.99, 0.999, 1.0] {
-                let expected = (share * 100_000.0f64).ceil() * 1_000.0;
-                let actual = histogram.quantile(share).unwrap() as f64;
+            for q in [0.001, 0.5, 0.9, 0.99, 0.999, 1.0] {
+                let expected = (q * 100_000.0f64).ceil() * 1_000.0;
+                let actual = histogram.quantile(q).unwrap() as f64;
                 assert!(
                     (actual / expected - 1.0).abs() <= error,
-                    "{share}: {actual} for {expected}"
+                    "{q}: {actual} for {expected}"
                 );
             }
         }
@@ -289,8 +290,8 @@ mod tests {
 
     /// The values jump between magnitudes, so the quantile moves both ways across empty buckets.
     #[test]
-    fn a_running_quantile_matches_the_histogram_after_every_value() {
-        for share in [0.0, 0.01, 0.5, 0.99, 1.0] {
+    fn running_quantile_matches_histogram() {
+        for q in [0.0, 0.01, 0.5, 0.99, 1.0] {
             let mut running = RunningQuantile::new(Resolution::Coarse);
             let mut histogram = Histogram::new(Resolution::Coarse);
 
@@ -300,15 +301,16 @@ mod tests {
                 running.record_times(value, weight);
                 histogram.record_times(value, weight);
 
-                assert_eq!(running.quantile(share), histogram.quantile(share));
+                assert_eq!(running.quantile(q), histogram.quantile(q));
             }
         }
     }
 
     /// The thresholds include some above the maximum, and several in one bucket.
     #[test]
-    fn cumulative_counts_of_many_values_are_those_of_each() {
-        let histogram = histogram_of(Resolution::Fine, (0..1000).map(|root| root * root * 1_000));
+    fn batched_cumulative_counts_match_single_queries() {
+        let histogram =
+            build_histogram(Resolution::Fine, (0..1000).map(|root| root * root * 1_000));
         let values = [0, 1, 511, 512, 5_000, 70_000_000, 70_000_001, 1 << 40];
 
         let expected = values.map(|value| histogram.count_up_to(value));
@@ -317,35 +319,35 @@ mod tests {
 
     /// A histogram that was read lists its buckets; the original has an array from 257 values on.
     #[test]
-    fn a_list_of_buckets_gives_the_answers_of_an_array() {
+    fn sparse_and_dense_storage_agree() {
         for count in [0, 1, 256, 257, 3_000] {
             let values = (0..count).map(|value| value * 7_919 % 1_000 * 90_001);
-            let original = histogram_of(Resolution::Fine, values.clone());
+            let original = build_histogram(Resolution::Fine, values.clone());
             let bytes = postcard::to_stdvec(&original).unwrap();
-            let mut read: Histogram = postcard::from_bytes(&bytes).unwrap();
-            assert!(read.is_valid_for(Resolution::Fine));
-            assert!(read.buckets.memory() <= 16 * count as usize);
+            let mut round_trip: Histogram = postcard::from_bytes(&bytes).unwrap();
+            assert!(round_trip.is_valid_for(Resolution::Fine));
+            assert!(round_trip.buckets.heap_bytes() <= 16 * count as usize);
 
-            for share in [0.0, 0.3, 0.999, 1.0] {
-                assert_eq!(read.quantile(share), original.quantile(share));
+            for q in [0.0, 0.3, 0.999, 1.0] {
+                assert_eq!(round_trip.quantile(q), original.quantile(q));
             }
             let thresholds = [0, 90_001, 40_000_000, 1 << 40];
             assert_eq!(
-                read.count_up_to_each(&thresholds),
+                round_trip.count_up_to_each(&thresholds),
                 original.count_up_to_each(&thresholds)
             );
 
-            read.merge(&original);
-            let twice = histogram_of(Resolution::Fine, values.clone().chain(values));
-            assert!(read.buckets().eq(twice.buckets()));
+            round_trip.merge(&original);
+            let twice = build_histogram(Resolution::Fine, values.clone().chain(values));
+            assert!(round_trip.buckets().eq(twice.buckets()));
         }
     }
 
     #[test]
-    fn the_full_time_range_needs_less_than_1_mib() {
-        let histogram = histogram_of(Resolution::Fine, (0..1000).chain([u64::MAX]));
+    fn full_time_range_fits_in_1_mib() {
+        let histogram = build_histogram(Resolution::Fine, (0..1000).chain([u64::MAX]));
 
-        assert!(histogram.buckets.memory() < 1 << 20);
-        assert_eq!(histogram.quantile(1.0), Some(HIGHEST));
+        assert!(histogram.buckets.heap_bytes() < 1 << 20);
+        assert_eq!(histogram.quantile(1.0), Some(MAX_VALUE));
     }
 }

@@ -5,23 +5,23 @@
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct InterimAnalyses {
     /// The number of analyses minus one, so that the derived default is a single analysis.
-    further: u32,
+    extra: u32,
 }
 
 impl InterimAnalyses {
     /// A single analysis, without adjustment.
-    pub const ONE: InterimAnalyses = InterimAnalyses { further: 0 };
+    pub const ONE: InterimAnalyses = InterimAnalyses { extra: 0 };
 
     /// Creates a plan with `count` analyses, at least one.
     pub fn new(count: u32) -> InterimAnalyses {
         InterimAnalyses {
-            further: count.saturating_sub(1),
+            extra: count.saturating_sub(1),
         }
     }
 
     /// The number of analyses, including the final one.
     pub fn count(self) -> u32 {
-        self.further + 1
+        self.extra + 1
     }
 
     /// The confidence that each interval needs for all of them together to have `confidence`. The

@@ -11,7 +11,7 @@ use super::{Histogram, Resolution, SparseHistogram};
 
 /// A censored duration passes its weight on only if this many lasted longer. Otherwise a single
 /// duration that happened to end just before its trial did could stand for all that outlived it.
-const MIN_HEIRS: f64 = 10.0;
+const MIN_AT_RISK: f64 = 10.0;
 
 /// The durations of one trial, in nanoseconds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -28,13 +28,13 @@ pub struct KaplanMeier {
     trials: usize,
     /// In ascending order, each counted as often as its weight says. Those that are still censored
     /// are *hidden*: too few others outlasted them, so only a lower bound is known.
-    groups: Vec<EqualDurations>,
+    groups: Vec<DurationGroup>,
 }
 
 /// Durations of one trial that count as equal. They are ordered by length, the censored ones
 /// second: they were still running when the others ended.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct EqualDurations {
+struct DurationGroup {
     nanos: u64,
     is_censored: bool,
     trial: usize,
@@ -44,25 +44,25 @@ struct EqualDurations {
 impl KaplanMeier {
     /// Redistributes over all trials together. A typical duration was counted `copies` times, at
     /// least once.
-    pub fn new(trials: &[&CensoredSample], copies: f64) -> KaplanMeier {
-        let observed = in_ascending_order(trials);
-        let mut longer: u64 = observed.iter().map(|group| group.count).sum();
+    pub fn new(trials: &[&CensoredSample], sampling_weight: f64) -> KaplanMeier {
+        let raw_groups = sorted_groups(trials);
+        let mut at_risk: u64 = raw_groups.iter().map(|group| group.count).sum();
 
-        let mut groups = Vec::with_capacity(observed.len());
+        let mut groups = Vec::with_capacity(raw_groups.len());
         let mut weight = 1.0;
         // Histograms count whole values, so the fraction that is left goes to the next group.
         let mut remainder = 0.0;
-        for group in observed {
-            longer -= group.count;
-            if group.is_censored && longer as f64 >= MIN_HEIRS * copies {
-                weight *= (longer + group.count) as f64 / longer as f64;
+        for group in raw_groups {
+            at_risk -= group.count;
+            if group.is_censored && at_risk as f64 >= MIN_AT_RISK * sampling_weight {
+                weight *= (at_risk + group.count) as f64 / at_risk as f64;
                 continue;
             }
 
             let exact = weight * group.count as f64 + remainder;
             let count = exact.round() as u64;
             remainder = exact - count as f64;
-            groups.push(EqualDurations { count, ..group });
+            groups.push(DurationGroup { count, ..group });
         }
 
         KaplanMeier {
@@ -72,12 +72,12 @@ impl KaplanMeier {
     }
 
     /// Whether the length of some durations cannot be estimated, because too few lasted longer.
-    pub fn has_hidden(&self) -> bool {
+    pub fn has_unresolved(&self) -> bool {
         self.groups.iter().any(|group| group.is_censored)
     }
 
     /// The lengths that occur, in ascending order; of hidden durations, the part that was seen.
-    pub fn lengths(&self) -> impl Iterator<Item = u64> + '_ {
+    pub fn durations(&self) -> impl Iterator<Item = u64> + '_ {
         self.groups.iter().map(|group| group.nanos)
     }
 
@@ -86,8 +86,8 @@ impl KaplanMeier {
     pub fn ended_within(&self, nanos: u64) -> Vec<(u64, u64)> {
         let mut counts = vec![(0, 0); self.trials];
         for group in &self.groups {
-            let (ended, all) = &mut counts[group.trial];
-            *all += group.count;
+            let (ended, total) = &mut counts[group.trial];
+            *total += group.count;
             if !group.is_censored && group.nanos <= nanos {
                 *ended += group.count;
             }
@@ -97,7 +97,7 @@ impl KaplanMeier {
 
     /// Lets the hidden durations end after `nanos`, or when they were last seen if that is later.
     #[must_use]
-    pub fn with_hidden_ending_at(mut self, nanos: u64) -> KaplanMeier {
+    pub fn impute_unresolved(mut self, nanos: u64) -> KaplanMeier {
         for group in &mut self.groups {
             if group.is_censored {
                 group.nanos = group.nanos.max(nanos);
@@ -119,11 +119,11 @@ impl KaplanMeier {
     }
 }
 
-fn in_ascending_order(trials: &[&CensoredSample]) -> Vec<EqualDurations> {
+fn sorted_groups(trials: &[&CensoredSample]) -> Vec<DurationGroup> {
     let mut groups = Vec::new();
     for (trial, sample) in trials.iter().enumerate() {
         for (histogram, is_censored) in [(&sample.ended, false), (&sample.censored, true)] {
-            groups.extend(histogram.buckets().map(|bucket| EqualDurations {
+            groups.extend(histogram.buckets().map(|bucket| DurationGroup {
                 nanos: bucket.value,
                 is_censored,
                 trial,
@@ -157,7 +157,7 @@ mod tests {
     /// The example of Kaplan and Meier's paper (JASA 53, 1958), times ten. Survival is 7/8, 0.7,
     /// 0.525 and 0.2625, so 40, 96, 152 and 236 of 320 have ended, and 84 are hidden.
     #[test]
-    fn redistribution_reproduces_kaplan_and_meiers_example() {
+    fn redistribution_matches_published_example() {
         let sample = sample(&[8, 31, 54, 92], &[10, 27, 70, 121]);
         let result = KaplanMeier::new(&[&sample], 1.0);
 
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn one_late_end_does_not_stand_for_all_censored_durations() {
+    fn single_late_completion_absorbs_no_censored_weight() {
         let mut sample = sample(&[], &[68]);
         sample.ended.record_times(69 * SECOND, 1);
         let result = KaplanMeier::new(&[&sample], 1.0);
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn copies_of_one_late_end_do_not_stand_for_them_either() {
+    fn weighted_late_completion_absorbs_no_censored_weight() {
         let result = KaplanMeier::new(&[&sample(&[69], &[68])], 40.0);
 
         assert_eq!(result.ended_within(70 * SECOND), [(40, 80)]);

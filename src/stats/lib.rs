@@ -9,12 +9,12 @@ mod censored;
 mod change_point;
 mod combine;
 mod estimate;
+mod even_split;
 mod histogram;
 mod interim;
 mod kaplan_meier;
 mod paired;
 mod pooled;
-mod portion;
 mod quantile_interval;
 mod quantiles;
 mod sampling_distributions;
@@ -23,14 +23,17 @@ mod variation;
 
 pub use buckets::{CountedValue, Resolution};
 pub(crate) use censored::CensoredQuantile;
-pub use censored::{CensoredDuration, sampled_censored};
+pub use censored::{CensoredDuration, censored_quantiles};
 pub use change_point::{Baseline, Counts, constant_runs};
-pub use estimate::{Estimate, SampledEstimate, ratio, sampled_ratio, sampled_share, share};
+pub use estimate::{
+    IntervalEstimate, TrialEstimate, estimate_fraction, estimate_ratio, fraction_with_interval,
+    ratio_with_interval,
+};
+pub use even_split::EvenSplit;
 pub use histogram::{Histogram, RunningQuantile};
 pub use interim::InterimAnalyses;
 pub use kaplan_meier::{CensoredSample, KaplanMeier};
 pub use paired::{Difference, Outcomes, difference};
-pub use portion::Portion;
 pub(crate) use quantile_interval::QuantileInterval;
 pub use quantiles::weighted_quantiles;
 pub use sparse::SparseHistogram;

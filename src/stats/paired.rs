@@ -4,7 +4,7 @@ use edgelag_base::math::hypot;
 
 use super::sampling_distributions::student_t;
 use super::variation::standard_error;
-use super::{CONFIDENCE, InterimAnalyses, SampledEstimate, TrialVariation};
+use super::{CONFIDENCE, InterimAnalyses, TrialEstimate, TrialVariation};
 
 /// The difference between two estimates from the same trials.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -36,7 +36,7 @@ pub enum Outcomes {
 /// (Newcombe, Interval estimation for the difference between independent proportions, Statistics in
 /// Medicine 17, 1998, method 10). If the `outcomes` are identical, events that neither variant has
 /// seen do not count as a difference.
-pub fn difference(a: &SampledEstimate, b: &SampledEstimate, outcomes: Outcomes) -> Difference {
+pub fn difference(a: &TrialEstimate, b: &TrialEstimate, outcomes: Outcomes) -> Difference {
     // Two infinite quantiles are equal, but subtracting them gives no number.
     let value = if a.estimate.value == b.estimate.value {
         0.0
@@ -50,8 +50,8 @@ pub fn difference(a: &SampledEstimate, b: &SampledEstimate, outcomes: Outcomes) 
 }
 
 fn difference_interval(
-    a: &SampledEstimate,
-    b: &SampledEstimate,
+    a: &TrialEstimate,
+    b: &TrialEstimate,
     outcomes: Outcomes,
     confidence: f64,
 ) -> Option<(f64, f64)> {
@@ -91,18 +91,18 @@ fn paired_half_width(a: &TrialVariation, b: &TrialVariation, confidence: f64) ->
     let nonempty = |side: &TrialVariation| side.deviations.len().saturating_sub(side.empty_trials);
     let t = student_t(nonempty(a).min(nonempty(b)), analyses.adjust(confidence))?;
 
-    let paired_share = fewer.len() as f64 / more.len() as f64;
-    let pairs = fewer.iter().zip(more).map(|(x, y)| x - paired_share * y);
+    let paired_fraction = fewer.len() as f64 / more.len() as f64;
+    let pairs = fewer.iter().zip(more).map(|(x, y)| x - paired_fraction * y);
     let mean = pairs.clone().sum::<f64>() / fewer.len() as f64;
     let pairs: Vec<f64> = pairs.map(|pair| pair - mean).collect();
 
-    let of_the_rest = standard_error(more) * (1.0 - paired_share).sqrt();
-    Some(t * hypot(standard_error(&pairs), of_the_rest))
+    let unpaired_error = standard_error(more) * (1.0 - paired_fraction).sqrt();
+    Some(t * hypot(standard_error(&pairs), unpaired_error))
 }
 
 /// Returns the range of differences that two separate intervals allow. This conservative interval
 /// serves estimates that have no per-trial values to pair, such as downtime.
-fn unpaired_interval(a: &SampledEstimate, b: &SampledEstimate) -> Option<(f64, f64)> {
+fn unpaired_interval(a: &TrialEstimate, b: &TrialEstimate) -> Option<(f64, f64)> {
     let (a_low, a_high) = a.estimate.interval?;
     let (b_low, b_high) = b.estimate.interval?;
     Some((b_low - a_high, b_high - a_low))
@@ -114,23 +114,23 @@ mod tests {
 
     use super::Outcomes::{Identical, MayDiffer};
     use super::*;
-    use crate::estimate::sampled_mean;
-    use crate::variation::half_width_of_mean;
-    use crate::{CensoredDuration, sampled_censored, sampled_ratio, sampled_share};
+    use crate::estimate::estimate_mean;
+    use crate::variation::t_half_width;
+    use crate::{CensoredDuration, censored_quantiles, estimate_fraction, estimate_ratio};
     use edgelag_base::RngStream;
 
-    fn mean(values: &[f64]) -> SampledEstimate {
-        sampled_mean(values).unwrap()
+    fn mean(values: &[f64]) -> TrialEstimate {
+        estimate_mean(values).unwrap()
     }
 
     /// No event in 20 chances over two trials.
-    fn never() -> SampledEstimate {
-        sampled_share(&[(0_u64, 10), (0, 10)], 20).unwrap()
+    fn never() -> TrialEstimate {
+        estimate_fraction(&[(0_u64, 10), (0, 10)], 20).unwrap()
     }
 
     #[test]
     fn empty_trials_add_no_degrees_of_freedom() {
-        let one_value = |value| sampled_ratio(&[(value, 1), (0.0, 0), (0.0, 0)]).unwrap();
+        let one_value = |value| estimate_ratio(&[(value, 1), (0.0, 0), (0.0, 0)]).unwrap();
         assert_eq!(
             difference(&one_value(1.0), &one_value(2.0), MayDiffer).interval,
             None
@@ -140,7 +140,7 @@ mod tests {
     /// By hand: differences 1, 2, 3, 2, 2 have mean 2 and standard deviation √(2/4) = 0.70711; with
     /// t(4, 0.975) = 2.776445 the half-width is 2.776445 · 0.70711 / √5 = 0.878.
     #[test]
-    fn equal_trials_give_the_classical_paired_interval() {
+    fn equal_trials_give_textbook_paired_interval() {
         let a = mean(&[10.0, 20.0, 30.0, 40.0, 50.0]);
         let b = mean(&[11.0, 22.0, 33.0, 42.0, 52.0]);
 
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn identical_estimates_have_a_difference_of_exactly_zero() {
+    fn identical_estimates_have_zero_difference() {
         let no_difference = Difference {
             value: 0.0,
             interval: Some((0.0, 0.0)),
@@ -167,38 +167,39 @@ mod tests {
     /// that much. One that never occurred and one that always occurred may differ by
     /// √2 · 0.1391 = 0.1967 less than 1.
     #[test]
-    fn events_that_never_occurred_may_still_differ() {
+    fn zero_event_rates_may_still_differ() {
         let (low, high) = difference(&never(), &never(), MayDiffer).interval.unwrap();
         assert!((low + 0.1391).abs() < 1e-4, "{low}");
         assert!((high - 0.1391).abs() < 1e-4, "{high}");
 
-        let always = sampled_share(&[(10_u64, 10), (10, 10)], 20).unwrap();
+        let always = estimate_fraction(&[(10_u64, 10), (10, 10)], 20).unwrap();
         let (low, high) = difference(&never(), &always, MayDiffer).interval.unwrap();
         assert!((low - (1.0 - 0.1967)).abs() < 1e-4, "{low}");
         assert_eq!(high, 1.0);
     }
 
     /// The median of one duration for each trial.
-    fn median(durations: impl IntoIterator<Item = CensoredDuration>) -> SampledEstimate {
+    fn median(durations: impl IntoIterator<Item = CensoredDuration>) -> TrialEstimate {
         let trials: Vec<_> = durations
             .into_iter()
             .map(|duration| vec![duration])
             .collect();
-        sampled_censored(&trials, &[0.5]).remove(0)
+        censored_quantiles(&trials, &[0.5]).remove(0)
     }
 
     /// Ten recoveries within 10 s are faster than ten without recovery in 50 s, by at least
     /// 50 − 9 s.
     #[test]
-    fn a_recovery_is_faster_than_none_within_the_observed_time() {
-        let soon = median((1..=10).map(|seconds| CensoredDuration::Complete(seconds.into())));
-        let unobserved = median([CensoredDuration::Censored(50.0); 10]);
+    fn observed_recovery_beats_censored_recovery() {
+        let fast_median =
+            median((1..=10).map(|seconds| CensoredDuration::Complete(seconds.into())));
+        let censored_median = median([CensoredDuration::Censored(50.0); 10]);
 
-        let result = difference(&soon, &unobserved, MayDiffer);
+        let result = difference(&fast_median, &censored_median, MayDiffer);
         assert_eq!(result.value, f64::INFINITY);
         assert_eq!(result.interval, Some((41.0, f64::INFINITY)));
 
-        let inconclusive = difference(&unobserved, &unobserved, MayDiffer);
+        let inconclusive = difference(&censored_median, &censored_median, MayDiffer);
         assert_eq!(inconclusive.value, 0.0);
         assert_eq!(
             inconclusive.interval,
@@ -214,7 +215,7 @@ mod tests {
 
     /// Both cases share most of their noise, but one has four times the trials of the other.
     #[test]
-    fn the_interval_of_unequal_trials_covers_the_truth() {
+    fn coverage_holds_for_unequal_trial_counts() {
         let mut rng = RngStream::for_trial(1, 0).rng();
         let mut covered = 0;
         for _ in 0..2_000 {
@@ -222,8 +223,8 @@ mod tests {
             let with_noise = |common: &f64| common + 0.1 * (rng.random::<f64>() - 0.5);
             let fewer: Vec<f64> = shared[..10].iter().map(with_noise).collect();
 
-            let found = difference(&mean(&fewer), &mean(&shared), MayDiffer);
-            let (low, high) = found.interval.unwrap();
+            let result = difference(&mean(&fewer), &mean(&shared), MayDiffer);
+            let (low, high) = result.interval.unwrap();
             covered += u32::from(low <= 0.0 && 0.0 <= high);
         }
         assert!((1_870..1_970).contains(&covered), "{covered}");
@@ -238,7 +239,7 @@ mod tests {
 
     /// Two ratios of sums over 20 trials with varying n, y = n (truth + common + separate). The
     /// truths are 3 and 3.2, the standard deviations 1 (common) and 0.3 (separate).
-    fn draw_variants(run: u64) -> (SampledEstimate, SampledEstimate) {
+    fn draw_variants(run: u64) -> (TrialEstimate, TrialEstimate) {
         let mut rng = RngStream::for_trial(run, 0).rng();
         let mut a = Vec::new();
         let mut b = Vec::new();
@@ -248,18 +249,18 @@ mod tests {
             a.push((n as f64 * (3.0 + common + 0.3 * normal(&mut rng)), n));
             b.push((n as f64 * (3.2 + common + 0.3 * normal(&mut rng)), n));
         }
-        (sampled_ratio(&a).unwrap(), sampled_ratio(&b).unwrap())
+        (estimate_ratio(&a).unwrap(), estimate_ratio(&b).unwrap())
     }
 
-    fn width(sampled: &SampledEstimate) -> f64 {
-        2.0 * half_width_of_mean(&sampled.variation.deviations, CONFIDENCE).unwrap()
+    fn width(estimate: &TrialEstimate) -> f64 {
+        2.0 * t_half_width(&estimate.variation.deviations, CONFIDENCE).unwrap()
     }
 
     /// The true difference of [`draw_variants`] is 0.2. Between 93.5 and 96.5% of 4,000 intervals
     /// must contain it (five standard deviations of the binomial are 1.7 points). Paired intervals
     /// are √(2 · 0.3² / (2 · (1 + 0.3²))) = 0.29 times as wide as those of independent variants.
     #[test]
-    fn paired_intervals_contain_the_true_difference_and_are_narrower() {
+    fn pairing_narrows_intervals_and_keeps_coverage() {
         const RUNS: u64 = 4_000;
 
         let mut covered = 0;

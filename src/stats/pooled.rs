@@ -25,9 +25,9 @@ pub(crate) struct PooledBucket {
     pub(crate) low: f64,
     pub(crate) high: f64,
     /// The share of the distribution in all earlier buckets.
-    share_before: f64,
+    mass_below: f64,
     /// The share of the distribution in this bucket.
-    pub(crate) share: f64,
+    pub(crate) mass: f64,
 }
 
 /// Where a quantile lies.
@@ -47,7 +47,7 @@ impl QuantilePosition {
 impl<'a> PooledDistribution<'a> {
     /// Pools histograms of the same resolution; `None` if they have no values.
     pub(crate) fn new(histograms: &[&'a Histogram]) -> Option<Self> {
-        let trials = weigh(histograms);
+        let trials = weighted_trials(histograms);
         let buckets = pool_buckets(&trials)?;
         if buckets.is_empty() {
             return None;
@@ -62,16 +62,16 @@ impl<'a> PooledDistribution<'a> {
 
     /// Finds the least value that at least `share` of the distribution does not exceed. It lies in
     /// a bucket with values, never between two. Shares beyond 0 and 1 give the extremes.
-    pub(crate) fn locate(&self, share: f64) -> QuantilePosition {
+    pub(crate) fn locate(&self, q: f64) -> QuantilePosition {
         /// Shares are sums of fractions, so those of a bucket may fall short of an exact share.
         /// The quantile would then jump to the next bucket, which can be far away.
-        const ROUNDING: f64 = 1e-12;
+        const TOLERANCE: f64 = 1e-12;
 
-        let earlier = self
+        let index = self
             .buckets
-            .partition_point(|bucket| bucket.share_before + bucket.share < share - ROUNDING);
-        let bucket = self.buckets[earlier.min(self.buckets.len() - 1)];
-        let fraction = ((share - bucket.share_before) / bucket.share).clamp(0.0, 1.0);
+            .partition_point(|bucket| bucket.mass_below + bucket.mass < q - TOLERANCE);
+        let bucket = self.buckets[index.min(self.buckets.len() - 1)];
+        let fraction = ((q - bucket.mass_below) / bucket.mass).clamp(0.0, 1.0);
 
         QuantilePosition { bucket, fraction }
     }
@@ -79,29 +79,29 @@ impl<'a> PooledDistribution<'a> {
 
 impl WeightedTrial<'_> {
     /// The share of the distribution that one of its values has; 0 if it has none.
-    pub(crate) fn weight_of_a_value(&self) -> f64 {
+    pub(crate) fn mass_per_value(&self) -> f64 {
         self.weight / self.count.max(1) as f64
     }
 
     /// The share of the distribution that its values up to each of the ascending `positions` have.
-    pub(crate) fn shares_up_to(&self, positions: &[QuantilePosition]) -> Vec<f64> {
-        let mut shares = Vec::with_capacity(positions.len());
-        let mut in_earlier_buckets = 0;
+    pub(crate) fn masses_up_to(&self, positions: &[QuantilePosition]) -> Vec<f64> {
+        let mut masses = Vec::with_capacity(positions.len());
+        let mut count_below = 0;
         let mut start = 0;
         for position in positions {
             let end = position.bucket.index.max(start);
-            in_earlier_buckets += self.histogram.count_in(start..end);
+            count_below += self.histogram.count_in(start..end);
             start = end;
 
-            let in_bucket = self.histogram.count_in(end..end + 1);
-            let count = in_earlier_buckets as f64 + position.fraction * in_bucket as f64;
-            shares.push(count * self.weight_of_a_value());
+            let bucket_count = self.histogram.count_in(end..end + 1);
+            let count = count_below as f64 + position.fraction * bucket_count as f64;
+            masses.push(count * self.mass_per_value());
         }
-        shares
+        masses
     }
 }
 
-fn weigh<'a>(histograms: &[&'a Histogram]) -> Vec<WeightedTrial<'a>> {
+fn weighted_trials<'a>(histograms: &[&'a Histogram]) -> Vec<WeightedTrial<'a>> {
     let mut trials = Vec::with_capacity(histograms.len());
     for &histogram in histograms {
         let count = histogram.count();
@@ -126,21 +126,21 @@ fn pool_buckets(trials: &[WeightedTrial]) -> Option<Vec<PooledBucket>> {
     let max = histograms.filter_map(Histogram::max).max()?;
     let resolution = trials.first()?.histogram.resolution();
 
-    let mut shares = vec![0.0; resolution.bucket(max) + 1];
+    let mut masses = vec![0.0; resolution.bucket(max) + 1];
     for trial in trials {
-        let weight = trial.weight_of_a_value();
+        let weight = trial.mass_per_value();
         for (index, count) in trial.histogram.counts() {
             // Only a forged histogram has values above its maximum.
-            if let Some(share) = shares.get_mut(index) {
-                *share += weight * count as f64;
+            if let Some(mass) = masses.get_mut(index) {
+                *mass += weight * count as f64;
             }
         }
     }
 
     let mut buckets = Vec::new();
-    let mut share_before = 0.0;
-    for (index, share) in shares.into_iter().enumerate() {
-        if share == 0.0 {
+    let mut mass_below = 0.0;
+    for (index, mass) in masses.into_iter().enumerate() {
+        if mass == 0.0 {
             continue;
         }
 
@@ -152,12 +152,12 @@ fn pool_buckets(trials: &[WeightedTrial]) -> Option<Vec<PooledBucket>> {
         };
         buckets.push(PooledBucket {
             index,
-            low: resolution.begin(index).max(min) as f64,
+            low: resolution.start(index).max(min) as f64,
             high: last.min(max) as f64,
-            share_before,
-            share,
+            mass_below,
+            mass,
         });
-        share_before += share;
+        mass_below += mass;
     }
     Some(buckets)
 }

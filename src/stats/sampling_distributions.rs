@@ -45,15 +45,15 @@ fn student_t_quantile(degrees_of_freedom: f64, confidence: f64) -> f64 {
     /// Beyond this, statrs loses accuracy: it is off by 0.3% at a million degrees of freedom.
     const MAX_EXACT: f64 = 1_000.0;
 
-    let share = f64::midpoint(confidence, 1.0);
+    let q = f64::midpoint(confidence, 1.0);
     if degrees_of_freedom <= MAX_EXACT {
         return StudentsT::new(0.0, 1.0, degrees_of_freedom)
             .expect("the degrees of freedom are positive")
-            .inverse_cdf(share);
+            .inverse_cdf(q);
     }
 
     // Abramowitz and Stegun, formula 26.7.5, is accurate to nine digits here.
-    let z = normal_quantile(share);
+    let z = normal_quantile(q);
     let g1 = (z.powi(3) + z) / 4.0;
     let g2 = (5.0 * z.powi(5) + 16.0 * z.powi(3) + 3.0 * z) / 96.0;
     let g3 = (3.0 * z.powi(7) + 19.0 * z.powi(5) + 17.0 * z.powi(3) - 15.0 * z) / 384.0;
@@ -61,8 +61,8 @@ fn student_t_quantile(degrees_of_freedom: f64, confidence: f64) -> f64 {
 }
 
 /// The z with P(Z < z) = `share`, for the normal distribution with mean 0 and standard deviation 1.
-pub(crate) fn normal_quantile(share: f64) -> f64 {
-    Normal::standard().inverse_cdf(share)
+pub(crate) fn normal_quantile(q: f64) -> f64 {
+    Normal::standard().inverse_cdf(q)
 }
 
 #[cfg(test)]
@@ -82,7 +82,7 @@ mod tests {
     /// tail: 11/16 of the results of four fair coins have at least two heads. The last value is the
     /// tail from 3,000 on of 10,000 trials with probability 0.3, summed with 40 digits.
     #[test]
-    fn the_beta_distribution_matches_closed_forms() {
+    fn beta_cdf_matches_closed_forms() {
         assert_close(beta_cdf(2.5, 1.0, 0.3), 0.3f64.powf(2.5));
         assert_close(beta_cdf(1.0, 40.0, 0.01), 1.0 - 0.99f64.powi(40));
         assert_close(beta_cdf(2.0, 3.0, 0.5), 11.0 / 16.0);
@@ -93,10 +93,13 @@ mod tests {
     }
 
     #[test]
-    fn a_symmetric_beta_distribution_has_its_median_at_one_half() {
+    fn symmetric_beta_has_median_one_half() {
         for parameter in [1e3, 1e5, 1e7, 1e9, 1e15] {
-            let share = beta_cdf(parameter, parameter, 0.5);
-            assert!((share - 0.5).abs() < 1e-5, "{share} for {parameter}");
+            let probability = beta_cdf(parameter, parameter, 0.5);
+            assert!(
+                (probability - 0.5).abs() < 1e-5,
+                "{probability} for {parameter}"
+            );
         }
     }
 
@@ -105,11 +108,11 @@ mod tests {
     #[test]
     fn student_t_quantiles_match_closed_forms() {
         for confidence in [0.5, 0.95, 0.9999] {
-            let by_angle = (PI * confidence / 2.0).tan();
-            assert_close(student_t_quantile(1.0, confidence), by_angle);
+            let expected_one_df = (PI * confidence / 2.0).tan();
+            assert_close(student_t_quantile(1.0, confidence), expected_one_df);
 
-            let by_root = confidence * (2.0 / (1.0 - confidence * confidence)).sqrt();
-            assert_close(student_t_quantile(2.0, confidence), by_root);
+            let expected_two_df = confidence * (2.0 / (1.0 - confidence * confidence)).sqrt();
+            assert_close(student_t_quantile(2.0, confidence), expected_two_df);
         }
 
         assert_close(student_t_quantile(9.0, 0.95), 2.262_157_162_798_205);
@@ -119,7 +122,7 @@ mod tests {
     /// 1.959964 and 3.090232 of any table, here with the digits of mpmath 1.3,
     /// `sqrt(2) * erfinv(2 * p - 1)`.
     #[test]
-    fn normal_quantiles_match_their_table() {
+    fn normal_quantiles_match_tables() {
         assert_close(normal_quantile(0.975), 1.959_963_984_540_053_8);
         assert_close(normal_quantile(0.999), 3.090_232_306_167_813);
         assert_close(normal_quantile(0.025), -1.959_963_984_540_053_8);

@@ -8,7 +8,7 @@ use super::sampling_distributions::{normal_quantile, student_t};
 use super::{CONFIDENCE, CensoredQuantile, InterimAnalyses, QuantileInterval};
 
 /// With fewer events, their number is far from normal.
-const FEW_EVENTS: f64 = 10.0;
+const MIN_NORMAL_EVENTS: f64 = 10.0;
 
 /// The variation of trials around an estimate. It determines the interval at any confidence.
 #[derive(Clone, PartialEq, Debug, Default)]
@@ -21,7 +21,7 @@ pub struct TrialVariation {
     /// How often the trials were analyzed before the run ended.
     pub analyses: InterimAnalyses,
     /// For shares between 0 and 1: the number of independent chances.
-    pub independent_chances: Option<u64>,
+    pub effective_sample_size: Option<u64>,
     /// For shares that random events cause: the effective number of those events that was expected.
     pub(crate) expected_events: Option<f64>,
     /// For shares of a weighted sample: the effective number of its operations.
@@ -84,12 +84,12 @@ impl TrialVariation {
             return Some(quantile.interval(adjusted_confidence));
         }
         if let Some(interval) = &self.quantile {
-            return interval.ends_at(adjusted_confidence);
+            return interval.limits_at(adjusted_confidence);
         }
 
         let half_width = self.half_width(confidence);
-        if let Some(chances) = self.independent_chances {
-            return self.share_interval(value, half_width, chances, adjusted_confidence);
+        if let Some(sample_size) = self.effective_sample_size {
+            return self.fraction_interval(value, half_width, sample_size, adjusted_confidence);
         }
 
         let half_width = half_width?;
@@ -131,31 +131,34 @@ impl TrialVariation {
     /// have values.
     pub(crate) fn half_width(&self, confidence: f64) -> Option<f64> {
         let trials = self.deviations.len();
-        let with_values = trials.saturating_sub(self.empty_trials);
-        let t = student_t(with_values, self.analyses.adjust(confidence))?;
+        let non_empty_trials = trials.saturating_sub(self.empty_trials);
+        let t = student_t(non_empty_trials, self.analyses.adjust(confidence))?;
 
         // Bessel's correction has to count the same trials as the degrees of freedom.
         let bessel = |count: usize| count as f64 / (count - 1) as f64;
-        Some(t * standard_error(&self.deviations) * (bessel(with_values) / bessel(trials)).sqrt())
+        Some(
+            t * standard_error(&self.deviations)
+                * (bessel(non_empty_trials) / bessel(trials)).sqrt(),
+        )
     }
 
     /// Whether the variation between trials says too little about an event with this share: it has
     /// never occurred, or in less than a few typical operations of a weighted sample. Its light
     /// operations can show the event steadily, while all the heavy ones miss it.
-    pub(crate) fn is_scarce(&self, share: f64) -> bool {
-        let is_few = |operations: u64| share * (operations as f64) < FEW_EVENTS;
-        share == 0.0 || self.effective_count.is_some_and(is_few)
+    pub(crate) fn is_scarce(&self, fraction: f64) -> bool {
+        let has_few_events = |operations: u64| fraction * (operations as f64) < MIN_NORMAL_EVENTS;
+        fraction == 0.0 || self.effective_count.is_some_and(has_few_events)
     }
 
     /// How far the true share may lie from `value` if the event or its opposite
     /// [is scarce](TrialVariation::is_scarce). Other estimates have no such margins.
     pub(crate) fn zero_event_margins(&self, value: f64, confidence: f64) -> Margins {
         let mut margins = Margins::default();
-        let Some(chances) = self.independent_chances else {
+        let Some(sample_size) = self.effective_sample_size else {
             return margins;
         };
 
-        let bound = zero_event_bound(chances as f64, self.analyses.adjust(confidence));
+        let bound = zero_event_bound(sample_size as f64, self.analyses.adjust(confidence));
         if self.is_scarce(value) {
             margins.above = bound;
         }
@@ -173,44 +176,44 @@ impl TrialVariation {
     /// Graubard, Confidence intervals for proportions with small expected number of positive counts
     /// estimated from survey data, Survey Methodology 24, 1998). At 0 this is the bound for events
     /// that never occurred.
-    fn share_interval(
+    fn fraction_interval(
         &self,
-        share: f64,
+        fraction: f64,
         half_width: Option<f64>,
-        chances: u64,
+        sample_size: u64,
         confidence: f64,
     ) -> Option<(f64, f64)> {
-        if share == 0.0 {
-            return Some((0.0, zero_event_bound(chances as f64, confidence)));
+        if fraction == 0.0 {
+            return Some((0.0, zero_event_bound(sample_size as f64, confidence)));
         }
-        if share == 1.0 {
-            return Some((1.0 - zero_event_bound(chances as f64, confidence), 1.0));
+        if fraction == 1.0 {
+            return Some((1.0 - zero_event_bound(sample_size as f64, confidence), 1.0));
         }
 
         let half_width = half_width?;
-        let mut low = share - half_width;
-        let mut high = share + half_width;
-        let is_rare = low < 0.0 || self.is_scarce(share);
-        let is_nearly_certain = high > 1.0 || self.is_scarce(1.0 - share);
+        let mut low = fraction - half_width;
+        let mut high = fraction + half_width;
+        let is_rare = low < 0.0 || self.is_scarce(fraction);
+        let is_nearly_certain = high > 1.0 || self.is_scarce(1.0 - fraction);
 
         let asymmetry = self.asymmetry();
-        high = high.max(self.skewed_bound(share, asymmetry, confidence));
-        low = low.min(1.0 - self.skewed_bound(1.0 - share, -asymmetry, confidence));
+        high = high.max(self.skewed_bound(fraction, asymmetry, confidence));
+        low = low.min(1.0 - self.skewed_bound(1.0 - fraction, -asymmetry, confidence));
 
         if is_rare {
-            high = high.max(rare_event_bound(share, chances, confidence));
+            high = high.max(rare_event_bound(fraction, sample_size, confidence));
         }
         if is_nearly_certain {
-            low = low.min(1.0 - rare_event_bound(1.0 - share, chances, confidence));
+            low = low.min(1.0 - rare_event_bound(1.0 - fraction, sample_size, confidence));
         }
         if let Some(events) = self.expected_events {
             // The trials cannot show the variance of events that none of them had. The estimate is
             // about the true value times a gamma variable with mean 1, but a share near 1 hardly
             // varies.
-            let shape = events / ((1.0 - share) * (1.0 - share));
-            let (least, most) = gamma_range(shape, confidence);
-            low = low.min(share / most);
-            high = high.max(share / least);
+            let shape = events / ((1.0 - fraction) * (1.0 - fraction));
+            let (low_factor, high_factor) = gamma_range(shape, confidence);
+            low = low.min(fraction / high_factor);
+            high = high.max(fraction / low_factor);
         }
         Some((low.max(0.0), high.min(1.0)))
     }
@@ -218,7 +221,7 @@ impl TrialVariation {
 
 /// Half-width of Student's interval of a mean over trials, from their deviations; `None` below two
 /// trials.
-pub(crate) fn half_width_of_mean(deviations: &[f64], confidence: f64) -> Option<f64> {
+pub(crate) fn t_half_width(deviations: &[f64], confidence: f64) -> Option<f64> {
     let t = student_t(deviations.len(), confidence)?;
     Some(t * standard_error(deviations))
 }
@@ -237,21 +240,21 @@ pub(crate) fn standard_error(deviations: &[f64]) -> f64 {
 
 /// The upper bound of the rate of an event that never occurred in independent chances: the p with
 /// (1 − p)^`chances` = 1 − `confidence`.
-pub(crate) fn zero_event_bound(chances: f64, confidence: f64) -> f64 {
-    1.0 - pow(1.0 - confidence, 1.0 / chances.max(1.0))
+pub(crate) fn zero_event_bound(sample_size: f64, confidence: f64) -> f64 {
+    1.0 - pow(1.0 - confidence, 1.0 / sample_size.max(1.0))
 }
 
 /// The upper bound of the rate of an event that occurred in a share of independent chances.
-fn rare_event_bound(share: f64, chances: u64, confidence: f64) -> f64 {
+fn rare_event_bound(fraction: f64, sample_size: u64, confidence: f64) -> f64 {
     /// With more chances the exact bound is slow, and the approximation is within 0.4%.
-    const MAX_EXACT_CHANCES: f64 = 10_000.0;
+    const MAX_EXACT_SAMPLE_SIZE: f64 = 10_000.0;
 
-    let chances = chances as f64;
-    if chances > MAX_EXACT_CHANCES {
-        let max_events = poisson_bound(share * chances, confidence);
-        (max_events / chances).min(1.0)
+    let sample_size = sample_size as f64;
+    if sample_size > MAX_EXACT_SAMPLE_SIZE {
+        let max_events = poisson_bound(fraction * sample_size, confidence);
+        (max_events / sample_size).min(1.0)
     } else {
-        binomial_bound(share, chances, confidence)
+        binomial_bound(fraction, sample_size, confidence)
     }
 }
 
@@ -264,12 +267,12 @@ fn poisson_bound(events: f64, confidence: f64) -> f64 {
 /// The central range of a gamma variable with mean 1.
 fn gamma_range(shape: f64, confidence: f64) -> (f64, f64) {
     let z = normal_quantile(f64::midpoint(confidence, 1.0));
-    let least = gamma_quantile(shape, -z);
+    let low = gamma_quantile(shape, -z);
     // With hardly any events, the approximation breaks down, and nothing is known.
-    if least <= 0.0 {
+    if low <= 0.0 {
         return (0.0, f64::INFINITY);
     }
-    (least, gamma_quantile(shape, z))
+    (low, gamma_quantile(shape, z))
 }
 
 /// The quantile of a gamma variable with mean 1 that corresponds to the normal quantile `z`. Its
@@ -280,10 +283,10 @@ fn gamma_quantile(shape: f64, z: f64) -> f64 {
 
 /// The exact upper bound of a binomial rate (Clopper and Pearson): a quantile of a beta
 /// distribution.
-fn binomial_bound(share: f64, chances: f64, confidence: f64) -> f64 {
-    let events = share.max(0.0) * chances;
-    if events < chances {
-        inv_beta_reg(events + 1.0, chances - events, confidence)
+fn binomial_bound(fraction: f64, sample_size: f64, confidence: f64) -> f64 {
+    let events = fraction.max(0.0) * sample_size;
+    if events < sample_size {
+        inv_beta_reg(events + 1.0, sample_size - events, confidence)
     } else {
         1.0
     }
@@ -300,7 +303,7 @@ pub fn jackknife_margin(replicates: &[f64], analyses: InterimAnalyses) -> Option
         .iter()
         .map(|value| (count - 1.0) * (mean - value))
         .collect();
-    half_width_of_mean(&deviations, analyses.adjust(CONFIDENCE))
+    t_half_width(&deviations, analyses.adjust(CONFIDENCE))
 }
 
 #[cfg(test)]
@@ -309,14 +312,14 @@ mod tests {
 
     /// 1 − 0.05^(1/10^6) = 2.9957e-6, the rule of three.
     #[test]
-    fn events_that_never_occurred_have_an_upper_bound() {
+    fn zero_event_bound_matches_rule_of_three() {
         assert!((zero_event_bound(1e6, 0.95) - 2.9957e-6).abs() < 1e-10);
     }
 
     /// One event in 10 chances: the 95% upper bound p solves (1 − p)^10 + 10 p (1 − p)^9 = 0.05,
     /// which gives 0.39416 (any table of Clopper and Pearson's limits).
     #[test]
-    fn rare_events_have_the_exact_binomial_bound() {
+    fn small_samples_use_exact_binomial_bound() {
         let p = rare_event_bound(0.1, 10, 0.95);
         assert!((p - 0.394_16).abs() < 1e-5, "{p}");
         assert!(((1.0 - p).powi(10) + 10.0 * p * (1.0 - p).powi(9) - 0.05).abs() < 1e-6);
@@ -325,15 +328,24 @@ mod tests {
     /// One event: 4.7439 is the upper limit of its Poisson count (any table of Garwood's limits).
     /// For large counts the bound is 1.645 standard deviations, and computing it stays fast.
     #[test]
-    fn many_chances_use_the_bound_of_a_poisson_count() {
-        let of_one = rare_event_bound(1e-9, 1_000_000_000, 0.95) * 1e9;
-        assert!((of_one / 4.7439 - 1.0).abs() < 0.004, "{of_one}");
+    fn large_samples_use_poisson_bound() {
+        let one_event_limit = rare_event_bound(1e-9, 1_000_000_000, 0.95) * 1e9;
+        assert!(
+            (one_event_limit / 4.7439 - 1.0).abs() < 0.004,
+            "{one_event_limit}"
+        );
 
-        let of_many = rare_event_bound(0.01, 1_000_000_000, 0.95) * 1e9;
+        let many_events_limit = rare_event_bound(0.01, 1_000_000_000, 0.95) * 1e9;
         let expected = 1e7 + 1.645 * 1e7f64.sqrt();
-        assert!((of_many - expected).abs() < 10.0, "{of_many}");
+        assert!(
+            (many_events_limit - expected).abs() < 10.0,
+            "{many_events_limit}"
+        );
 
-        let of_ten = rare_event_bound(0.001, 10_000, 0.95) * 1e4;
-        assert!((of_ten / 16.96 - 1.0).abs() < 0.003, "{of_ten}");
+        let ten_events_limit = rare_event_bound(0.001, 10_000, 0.95) * 1e4;
+        assert!(
+            (ten_events_limit / 16.96 - 1.0).abs() < 0.003,
+            "{ten_events_limit}"
+        );
     }
 }

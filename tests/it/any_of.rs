@@ -2,7 +2,7 @@
 
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The users of each location keep 3, 2 and 1 servers busy. Those of a lost replica turn to the nearest
 /// one, so the worst load is 3 + 2, if `a` or `b` is lost. Only `a` accepts writes.
@@ -23,12 +23,12 @@ writes = "1/s"
 what.replica-down.any_of = "replicas"
 "#;
 
-fn folder() -> Folder {
-    Folder::empty().file("s.toml", REGIONS)
+fn dir() -> TestDir {
+    TestDir::empty().file("s.toml", REGIONS)
 }
 
 #[test]
-fn a_threshold_must_hold_for_each_location() {
+fn threshold_must_hold_for_each_location() {
     for (options, code) in [
         ("--require utilization<60%", 0),
         ("--require utilization<40%", 1),
@@ -36,7 +36,7 @@ fn a_threshold_must_hold_for_each_location() {
         ("--require write.error_rate<50%", 1),
         ("--require write.error_rate<50% --set any_of=['b','c']", 0),
     ] {
-        folder()
+        dir()
             .edgelag(&format!("run s.toml {options}"))
             .run()
             .exits(code);
@@ -44,35 +44,35 @@ fn a_threshold_must_hold_for_each_location() {
 }
 
 #[test]
-fn a_search_plans_for_the_worst_location() {
+fn search_plans_for_worst_location() {
     let command = "run s.toml --require utilization<70% --minimize concurrency --format json";
-    let results = folder().edgelag(command).run().exits(0).json();
+    let results = dir().edgelag(command).run().exits(0).json();
     assert_eq!(results["solved"][0]["value"], 8.0);
 }
 
 /// No threshold asks about the writes, which fail with only one of the three losses.
 #[test]
-fn the_summary_has_the_worst_value_of_each_metric() {
+fn summary_shows_worst_value_per_metric() {
     for options in ["", "--require read.p99<1s", "--vary concurrency=10,20"] {
-        let ran = folder().edgelag(&format!("run s.toml {options}")).run();
+        let output = dir().edgelag(&format!("run s.toml {options}")).run();
         assert!(
-            ran.sentences().contains("Write errors: 100%"),
+            output.unwrapped_stdout().contains("Write errors: 100%"),
             "{}",
-            ran.stdout()
+            output.stdout()
         );
     }
 }
 
 #[test]
-fn an_objective_chooses_only_among_cases_that_survive_each_loss() {
+fn objective_considers_only_cases_that_survive_every_outage() {
     let command =
         "run s.toml --vary concurrency=6,10,20 --require utilization<70% --maximize utilization";
-    let ran = folder()
+    let output = dir()
         .edgelag(&format!("{command} --format json"))
         .run()
         .exits(0);
     assert!(
-        ran.json()["chosen"][0]
+        output.json()["chosen"][0]
             .as_str()
             .unwrap()
             .starts_with("concurrency=10 ")
@@ -81,25 +81,25 @@ fn an_objective_chooses_only_among_cases_that_survive_each_loss() {
 
 /// The values of a row come from different losses, so nothing may blame one of them.
 #[test]
-fn the_summary_names_all_locations_or_none() {
+fn summary_names_all_locations_or_none() {
     let variants = "[variant.small]\n[variant.large]\nconcurrency = 20\n";
-    let folder = Folder::empty().file("s.toml", format!("{REGIONS}{variants}"));
-    let text = folder.edgelag("run s.toml").run().sentences();
+    let dir = TestDir::empty().file("s.toml", format!("{REGIONS}{variants}"));
+    let text = dir.edgelag("run s.toml").run().unwrapped_stdout();
     assert!(!text.contains("lost="), "{text}");
     assert!(text.contains("replica in c, b, or a down"), "{text}");
 }
 
 #[test]
-fn ambiguous_faults_are_refused() {
+fn rejects_ambiguous_faults() {
     let mut messages = Transcript::default();
-    for more in [
+    for extra in [
         "what.replica-down.at = 'a'",
         "[fault.second]\nwhat.site-down.any_of = ['a', 'b']",
         "[fault.second]\nwhat.site-down = {}",
     ] {
-        let folder = Folder::empty().file("s.toml", format!("{REGIONS}{more}\n"));
-        let ran = folder.edgelag("check s.toml").run();
-        ran.exits(2).add_stderr_to(&mut messages, more);
+        let dir = TestDir::empty().file("s.toml", format!("{REGIONS}{extra}\n"));
+        let output = dir.edgelag("check s.toml").run();
+        output.exits(2).add_stderr_to(&mut messages, extra);
     }
     messages.assert_eq(stored("any_of/ambiguous_faults_are_refused"));
 }

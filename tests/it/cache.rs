@@ -4,12 +4,12 @@ use indoc::indoc;
 
 use edgelag_test_support::caches::{FAILING_ORIGIN, twenty_keys};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 #[test]
-fn the_summary_states_the_load_on_a_failing_origin() {
-    let folder = Folder::empty().file("s.toml", FAILING_ORIGIN);
-    let summary = folder.edgelag("run s.toml").run().exits(0).stdout();
+fn summary_reports_load_on_failing_origin() {
+    let dir = TestDir::empty().file("s.toml", FAILING_ORIGIN);
+    let summary = dir.edgelag("run s.toml").run().exits(0).stdout();
 
     assert!(
         summary.contains("Origin requests: 0.087/s → 17/s"),
@@ -19,10 +19,10 @@ fn the_summary_states_the_load_on_a_failing_origin() {
 }
 
 #[test]
-fn why_names_the_error() {
+fn why_reports_store_error() {
     let text = FAILING_ORIGIN.replace(r#", stale_if_error = "1h""#, "");
-    let folder = Folder::empty().file("s.toml", &text);
-    let summary = folder.edgelag("why s.toml").run().stdout();
+    let dir = TestDir::empty().file("s.toml", &text);
+    let summary = dir.edgelag("why s.toml").run().stdout();
 
     let words: Vec<&str> = summary.split_whitespace().collect();
     assert!(
@@ -34,7 +34,7 @@ fn why_names_the_error() {
 /// Nobody knows of the errors beforehand, wherever the store is.
 #[test]
 #[ignore = "slow"]
-fn why_says_that_the_refresh_of_an_expired_entry_failed() {
+fn why_reports_failed_refresh_of_expired_entry() {
     let writer = indoc! {"
         [client.writer]
         at = 'IAD'
@@ -44,8 +44,8 @@ fn why_says_that_the_refresh_of_an_expired_entry_failed() {
 
     for store in ["IAD", "SIN"] {
         let text = FAILING_ORIGIN.replace(r#"["IAD"]"#, &format!("['{store}']"));
-        let folder = Folder::empty().file("s.toml", format!("{text}{writer}"));
-        let summary = folder
+        let dir = TestDir::empty().file("s.toml", format!("{text}{writer}"));
+        let summary = dir
             .edgelag("why s.toml --each-cause")
             .run()
             .exits(0)
@@ -60,12 +60,12 @@ fn why_says_that_the_refresh_of_an_expired_entry_failed() {
 }
 
 #[test]
-fn the_summary_and_the_limits_see_the_ttl_that_was_set() {
+fn summary_and_limits_use_configured_ttl() {
     let caches = "cache.edge = { ttl = '10min', ttl_capped = true }, \
                   cache.upper = { ttl = '30s', at = ['origin'] }, \
                   limits = { min_ttl = '60s', source = 'a manual' }";
-    let folder = Folder::empty().file("s.toml", twenty_keys(caches, 0.5, 0.05, 60).text());
-    let summary = folder.edgelag("run s.toml").run().exits(0).stdout();
+    let dir = TestDir::empty().file("s.toml", twenty_keys(caches, 0.5, 0.05, 60).text());
+    let summary = dir.edgelag("run s.toml").run().exits(0).stdout();
 
     assert!(summary.contains("edge cache: TTL 10 min"), "{summary}");
     assert!(!summary.contains("edge TTL of 30s"), "{summary}");

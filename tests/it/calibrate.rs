@@ -8,31 +8,31 @@ use snapbox::str;
 
 use edgelag_base::{RngStream, math};
 use edgelag_test_support::measured_times::{
-    HUMPS, TAIL_MIN, TAIL_SHAPE, TAIL_WEIGHT, log, samples,
+    MODES, TAIL_MIN, TAIL_SHAPE, TAIL_WEIGHT, log, samples,
 };
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The distribution function of the distribution, from the textbook formulas of its parts.
-fn share_below(millis: f64) -> f64 {
-    let mut share = 0.0;
-    for hump in HUMPS {
-        let score = math::ln(millis / hump.median) / hump.sigma;
-        share += hump.weight * math::erfc(-score / std::f64::consts::SQRT_2) / 2.0;
+fn reference_cdf(millis: f64) -> f64 {
+    let mut probability = 0.0;
+    for hump in MODES {
+        let z_score = math::ln(millis / hump.median) / hump.sigma;
+        probability += hump.weight * math::erfc(-z_score / std::f64::consts::SQRT_2) / 2.0;
     }
     if millis > TAIL_MIN {
-        share += TAIL_WEIGHT * (1.0 - math::pow(TAIL_MIN / millis, TAIL_SHAPE));
+        probability += TAIL_WEIGHT * (1.0 - math::pow(TAIL_MIN / millis, TAIL_SHAPE));
     }
-    share
+    probability
 }
 
 /// A quantile of the distribution in ms, by bisection.
-fn distribution_quantile(share: f64) -> f64 {
+fn reference_quantile(q: f64) -> f64 {
     let mut low = 0.0;
     let mut high = 1e6;
     for _ in 0..100 {
         let middle = f64::midpoint(low, high);
-        if share_below(middle) < share {
+        if reference_cdf(middle) < q {
             low = middle;
         } else {
             high = middle;
@@ -45,7 +45,7 @@ fn distribution_quantile(share: f64) -> f64 {
 /// random order. Unlike [`samples`], they have exactly the tail of the distribution.
 fn stratified_samples(count: u32) -> Vec<u64> {
     let mut samples: Vec<u64> = (0..count)
-        .map(|index| distribution_quantile((f64::from(index) + 0.5) / f64::from(count)))
+        .map(|index| reference_quantile((f64::from(index) + 0.5) / f64::from(count)))
         .map(|millis| (millis * 1e6) as u64)
         .collect();
     samples.shuffle(&mut RngStream::for_trial(5, 0).rng());
@@ -71,24 +71,24 @@ mix = { read = 1 }
 
 /// Calibrates with a file and runs a scenario that extends the result. Returns percentiles of its
 /// reads in ms.
-fn simulated(file: &str, text: &str, scenario: &str) -> impl Fn(&str) -> f64 + use<> {
-    let folder = Folder::empty().file(file, text).file("s.toml", scenario);
-    let written = folder
+fn calibrate_and_run(file: &str, text: &str, scenario: &str) -> impl Fn(&str) -> f64 + use<> {
+    let dir = TestDir::empty().file(file, text).file("s.toml", scenario);
+    let output = dir
         .edgelag(&format!("calibrate {file} -o measured.toml"))
         .run()
         .exits(0);
-    written.stderr_eq(str![[r#"
+    output.stderr_eq(str![[r#"
 created measured.toml; use it in a scenario: extends = "measured.toml"
 
 "#]]);
-    folder.edgelag("run s.toml -o out -q").run().exits(0);
+    dir.edgelag("run s.toml -o out -q").run().exits(0);
 
-    let summary = folder.text("out/summary.csv");
+    let summary = dir.text("out/summary.csv");
     move |stat| {
-        let start = format!("s,,store,*,read,latency,{stat},");
+        let prefix = format!("s,,store,*,read,latency,{stat},");
         let line = summary
             .lines()
-            .find_map(|line| line.strip_prefix(&start))
+            .find_map(|line| line.strip_prefix(&prefix))
             .expect("reads have a latency");
         line.split(',').next().unwrap().parse::<f64>().unwrap() * 1e3
     }
@@ -99,29 +99,29 @@ created measured.toml; use it in a scenario: extends = "measured.toml"
 /// p99.9 is that of the samples.
 #[test]
 #[ignore = "slow"]
-fn a_distribution_with_two_humps_survives_calibration_and_simulation() {
+fn bimodal_distribution_survives_round_trip() {
     let mut samples = samples(100_000);
     let millis = samples
         .iter()
         .map(|&nanos| format!(" {:.3}", nanos as f64 / 1e6));
     let round_trips = format!("fra.example :{}\n", millis.collect::<String>());
-    let far = STORE
+    let remote_scenario = STORE
         .replace(r#"at = "FRA""#, r#"at = "SIN""#)
         .replace(r#"network.rtt.constant = "0s""#, "");
-    let by_store = simulated("pgbench.log", &log(&samples), STORE);
-    let by_network = simulated("fping-sin.txt", &round_trips, &far);
+    let store_latency = calibrate_and_run("pgbench.log", &log(&samples), STORE);
+    let network_latency = calibrate_and_run("fping-sin.txt", &round_trips, &remote_scenario);
     samples.sort_unstable();
 
-    let own = samples[99_900] as f64 / 1e6;
-    let [p50, p90, p95, p99] = [0.5, 0.9, 0.95, 0.99].map(distribution_quantile);
+    let empirical_p999 = samples[99_900] as f64 / 1e6;
+    let [p50, p90, p95, p99] = [0.5, 0.9, 0.95, 0.99].map(reference_quantile);
     for (stat, expected) in [
         ("p50", p50),
         ("p90", p90),
         ("p95", p95),
         ("p99", p99),
-        ("p99.9", own),
+        ("p99.9", empirical_p999),
     ] {
-        for simulated in [by_store(stat), by_network(stat)] {
+        for simulated in [store_latency(stat), network_latency(stat)] {
             assert!(
                 (simulated / expected - 1.0).abs() < 0.05,
                 "{stat}: {simulated} ms for {expected} ms"
@@ -132,7 +132,7 @@ fn a_distribution_with_two_humps_survives_calibration_and_simulation() {
 
 /// Sorted latencies in seconds of one trial of a queue with two servers and 58 requests a second.
 /// Each request takes the server that is free first, and needs the time of any sample.
-fn latencies_at_two_servers(samples: &[u64], trial: u32) -> Vec<f64> {
+fn simulate_two_server_queue(samples: &[u64], trial: u32) -> Vec<f64> {
     let mut rng = RngStream::for_trial(6, trial).rng();
     let mut now = 0.0;
     let mut free_at = [0.0f64; 2];
@@ -154,11 +154,11 @@ fn latencies_at_two_servers(samples: &[u64], trial: u32) -> Vec<f64> {
 /// pools 60 trials.
 #[test]
 #[ignore = "slow"]
-fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
+fn latency_near_saturation_matches_reference_queue() {
     const TRIALS: u32 = 60;
     let samples = stratified_samples(100_000);
     let mut latencies: Vec<f64> = (0..TRIALS)
-        .flat_map(|trial| latencies_at_two_servers(&samples, trial))
+        .flat_map(|trial| simulate_two_server_queue(&samples, trial))
         .collect();
     latencies.sort_unstable_by(f64::total_cmp);
 
@@ -166,7 +166,7 @@ fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
         .replace("250/s", "58/s")
         .replace("trials = 4", &format!("trials = {TRIALS}"))
         + "[site.store]\nat = 'replicas'\nconcurrency = 2\n";
-    let simulated = simulated("pgbench.log", &log(&samples), &busy);
+    let simulated = calibrate_and_run("pgbench.log", &log(&samples), &busy);
 
     for (stat, percent, tolerance) in [("p50", 50, 0.05), ("p99", 99, 0.2)] {
         let expected = 1e3 * latencies[latencies.len() * percent / 100];

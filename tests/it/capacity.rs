@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use edgelag_test_support::repository::root;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 use crate::json_results::{assert_covers, metric, run};
 
-fn task(name: &str) -> String {
+fn read_scenario(name: &str) -> String {
     std::fs::read_to_string(root().join(format!("tests/it/capacity/{name}.toml"))).unwrap()
 }
 
@@ -21,8 +21,8 @@ fn value(results: &Value, name: &str) -> f64 {
     metric(results, name)["value"].as_f64().unwrap()
 }
 
-fn error(scenario: &str) -> String {
-    Folder::empty()
+fn check_error(scenario: &str) -> String {
+    TestDir::empty()
         .file("s.toml", scenario)
         .edgelag("check s.toml")
         .run()
@@ -36,17 +36,17 @@ const STORE: &str = "namespace.kv = { keys = 100_000, replicas = ['IAD'], machin
 
 #[test]
 #[ignore = "slow"]
-fn searches_find_the_fewest_machines() {
+fn search_finds_minimum_machines() {
     for (name, machines) in [("peak", 9.0), ("daily-curve", 9.0), ("region-loss", 10.0)] {
-        let results = run(&task(name), "--minimize machines");
+        let results = run(&read_scenario(name), "--minimize machines");
         assert_eq!(results["solved"][0]["value"], machines, "{name}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_cold_cache_passes_narrowly() {
-    let results = run(&task("cold-cache"), "");
+fn cold_cache_passes_narrowly() {
+    let results = run(&read_scenario("cold-cache"), "");
     assert_eq!(status(&results), "pass");
     assert!((value(&results, "read.p99") / 0.88 - 1.0).abs() < 0.05);
     assert!(
@@ -56,14 +56,14 @@ fn a_cold_cache_passes_narrowly() {
     );
 
     assert_eq!(
-        status(&run(&task("cold-cache"), "--set concurrency=24")),
+        status(&run(&read_scenario("cold-cache"), "--set concurrency=24")),
         "fail"
     );
 }
 
 #[test]
 #[ignore = "slow"]
-fn caches_absorb_part_of_a_peak() {
+fn caches_absorb_some_peak_load() {
     const KEYS: u32 = 5_000_000;
     let popularity = |rank: u32| f64::from(rank).powf(-0.9);
     let total: f64 = (1..=KEYS).map(popularity).sum();
@@ -71,7 +71,7 @@ fn caches_absorb_part_of_a_peak() {
     let fetches: f64 = rates.map(|rate| rate / (1.0 + 60.0 * rate)).sum();
 
     let results = run(
-        &task("sale"),
+        &read_scenario("sale"),
         "--set users.at=IAD --set ramp=0s --set machines=20",
     );
     assert_eq!(status(&results), "pass");
@@ -81,7 +81,7 @@ fn caches_absorb_part_of_a_peak() {
 /// The peak brings 1.8 times the capacity. Its backlog drains at 40%, which takes twice as long.
 #[test]
 #[ignore = "slow"]
-fn an_overload_leaves_a_backlog_at_any_scale() {
+fn overload_leaves_backlog_at_any_scale() {
     for scale in [1, 100] {
         let options = format!("--set traffic={scale}x --set machines={}", 10 * scale);
         let results = run(
@@ -95,7 +95,7 @@ fn an_overload_leaves_a_backlog_at_any_scale() {
 
 #[test]
 #[ignore = "slow"]
-fn a_bounded_queue_sheds_the_excess() {
+fn bounded_queue_sheds_excess_load() {
     for slots in [20, 1_000] {
         let results = run(
             &format!("{STORE}\npeak.sale = {{ for = '10min', factor = 2.5 }}"),
@@ -108,7 +108,7 @@ fn a_bounded_queue_sheds_the_excess() {
 /// One key gets 5% of the reads, so its machine gets 14.5% instead of 10%.
 #[test]
 #[ignore = "slow"]
-fn a_hot_key_loads_one_machine() {
+fn hot_key_loads_one_machine() {
     let scenario = STORE.replace(
         "100_000",
         "{ count = 100_000, popularity.hot-spot = { keys = 0.00001, operations = 0.05 } }",
@@ -127,7 +127,7 @@ fn a_hot_key_loads_one_machine() {
 /// The crowd adds 600 reads/s to a machine with 1,200 of its 2,000.
 #[test]
 #[ignore = "slow"]
-fn a_flash_crowd_loads_the_machine_of_its_key() {
+fn flash_crowd_loads_one_machine() {
     let crowd = "flash.news = { key = 77, extra = '600/s', for = '10s' }, timeout";
     let results = run(
         &STORE.replace("timeout", crowd),
@@ -138,7 +138,7 @@ fn a_flash_crowd_loads_the_machine_of_its_key() {
 
 #[test]
 #[ignore = "slow"]
-fn a_load_of_exactly_one_is_an_overload() {
+fn full_utilization_counts_as_overload() {
     let scenario = STORE.replace("service =", "service.exponential.mean =");
     let results = run(
         &scenario,
@@ -154,7 +154,7 @@ fn hedged_peak() -> String {
 }
 
 #[test]
-fn the_offered_load_fails_a_threshold_without_the_queue() {
+fn offered_load_fails_threshold_without_queue_model() {
     assert_eq!(
         status(&run(&hedged_peak(), "--require utilization<80%")),
         "fail"
@@ -163,7 +163,7 @@ fn the_offered_load_fails_a_threshold_without_the_queue() {
 
 #[test]
 #[ignore = "slow"]
-fn a_search_does_not_report_the_edge_of_the_model() {
+fn search_is_inconclusive_at_model_limit() {
     let results = run(
         &hedged_peak(),
         "--require error_rate<5% --minimize concurrency",
@@ -173,25 +173,18 @@ fn a_search_does_not_report_the_edge_of_the_model() {
 }
 
 #[test]
-fn a_search_stops_once_capacity_has_no_effect() {
-    let folder = Folder::empty().file("s.toml", STORE);
-    folder
-        .edgelag("run s.toml -o out --trials 2 --require read.p50<1ms --minimize machines")
+fn search_stops_once_capacity_has_no_effect() {
+    let dir = TestDir::empty().file("s.toml", STORE);
+    dir.edgelag("run s.toml -o out --trials 2 --require read.p50<1ms --minimize machines")
         .run()
         .exits(1);
-    assert!(
-        folder.json("out/run.json")["cases"]
-            .as_array()
-            .unwrap()
-            .len()
-            <= 10
-    );
+    assert!(dir.json("out/run.json")["cases"].as_array().unwrap().len() <= 10);
 }
 
 /// At the daily peak, the surviving replica gets 3/s × 2 / 1.2 × 1 s of work for 10 servers.
 #[test]
 #[ignore = "slow"]
-fn an_incident_strikes_at_the_daily_peak() {
+fn incident_defaults_to_daily_peak() {
     for (hour, incident) in [
         (
             16,
@@ -214,7 +207,7 @@ fn an_incident_strikes_at_the_daily_peak() {
 
 /// Requests fail only during the one second of detection.
 #[test]
-fn clients_fail_over_to_a_region_without_clients() {
+fn clients_fail_over_to_region_without_clients() {
     for cache in ["", ", cache.edge = { ttl = '10s', purge = {} }"] {
         let scenario = format!(
             "namespace.kv = {{ keys = 10, replicas = ['IAD', 'ORD'], replication = 'multi-primary'{cache} }}
@@ -229,7 +222,7 @@ fn clients_fail_over_to_a_region_without_clients() {
 
 /// 100 writes/s × 3 copies × 10 ms keep a quarter of 12 nodes busy.
 #[test]
-fn a_cluster_is_replicas_times_machines() {
+fn cluster_size_is_replicas_times_machines() {
     let cluster = |nodes: &str| {
         format!(
         "namespace.kv = {{ keys = 12_000, system = 'cassandra-local-quorum', concurrency = 1, service.write = '10ms', {nodes} }}
@@ -237,7 +230,7 @@ fn a_cluster_is_replicas_times_machines() {
     )
     };
 
-    let advice = error(&cluster("replicas.FRA = 12, replication.quorum.n = 3"));
+    let advice = check_error(&cluster("replicas.FRA = 12, replication.quorum.n = 3"));
     assert!(
         advice.contains("list 3 replicas and set machines = 4"),
         "{advice}"
@@ -247,7 +240,7 @@ fn a_cluster_is_replicas_times_machines() {
 }
 
 #[test]
-fn machines_need_something_to_shard() {
+fn rejects_invalid_machine_settings() {
     for (settings, message) in [
         (
             "system = 'postgres-sync', machines = 2",
@@ -261,7 +254,7 @@ fn machines_need_something_to_shard() {
         ("replicas = ['IAD'], machines = 0", "from 1 to 4000"),
         ("replicas = ['IAD'], servers = 2", "did you mean `machines`"),
     ] {
-        let text = error(&format!(
+        let text = check_error(&format!(
             "namespace.kv = {{ keys = 10, {settings} }}\nclient.app = {{ at = 'IAD', reads = '1/s' }}"
         ));
         assert!(text.contains(message), "{text}");
@@ -271,7 +264,7 @@ fn machines_need_something_to_shard() {
 /// The load peaks at 101.25% and exceeds capacity for two hours, which builds a minute of backlog.
 #[test]
 #[ignore = "slow"]
-fn a_mild_daily_overload_does_not_pass() {
+fn mild_daily_overload_does_not_pass() {
     let scenario = STORE.replace(
         "'12000/s'",
         "'12150/s', day.sine = { peak = '20h', night = 0.2 }",
@@ -287,7 +280,7 @@ fn a_mild_daily_overload_does_not_pass() {
 /// fault triples the service time, so a peak hurts most then.
 #[test]
 #[ignore = "slow"]
-fn the_worst_time_allows_for_scheduled_faults() {
+fn worst_time_accounts_for_scheduled_faults() {
     let scenario = STORE.replace("'12000/s'", "'6000/s', day.sine = { peak = '20h', night = 0.2 }")
         + "\nfault.slow = { what.site-slow = { at = 'IAD', factor = 3 }, start = '19h', for = '1h' }
         peak.sale = { factor = 1.5, for = '10min' }";
@@ -301,7 +294,7 @@ fn the_worst_time_allows_for_scheduled_faults() {
 
 #[test]
 #[ignore = "slow"]
-fn an_unrelated_namespace_does_not_move_the_busiest_hour() {
+fn unrelated_namespace_does_not_shift_busiest_hour() {
     let alone = "namespace.kv = { keys = 1000, replicas = ['IAD'], concurrency = 4, service = '4s' }
         client.app = { at = 'IAD', namespace = 'kv', reads = '0.5/s', day.sine = { peak = '20h', night = 0.2 } }";
     let other = "namespace.other = { keys = 1000, replicas = ['IAD'] }
@@ -319,7 +312,7 @@ fn an_unrelated_namespace_does_not_move_the_busiest_hour() {
 
 /// A short queue caps the p99, so the first added machines seem to change nothing.
 #[test]
-fn a_search_crosses_a_plateau() {
+fn search_crosses_plateau() {
     let scenario = "namespace.kv = { keys = 100_000, replicas = ['IAD'], concurrency = 1, service = '10ms', queue = 1 }
         client.app = { at = 'IAD', reads = '50/s' }";
     let results = run(
@@ -347,7 +340,7 @@ fn oversampled_writes_add_no_load() {
 /// The busiest region gets 46,000 requests/s, and its 14 machines can serve 56,000.
 #[test]
 #[ignore = "slow"]
-fn noise_in_a_tiny_sample_is_not_saturation() {
+fn sampling_noise_is_not_saturation() {
     let scenario = std::fs::read_to_string(root().join("scenarios/capacity-plan.toml")).unwrap();
     let results = run(
         &scenario,
@@ -359,7 +352,7 @@ fn noise_in_a_tiny_sample_is_not_saturation() {
 /// A few waiting requests among 270 machines once counted as a backlog that never drained.
 #[test]
 #[ignore = "slow"]
-fn a_large_idle_cluster_recovers() {
+fn large_idle_cluster_recovers() {
     let scenario = "seed = 101
         trials = 8
         duration = '120s'
@@ -389,7 +382,7 @@ fn a_large_idle_cluster_recovers() {
 /// A sample simulates all traffic right after a cold start, so each of those waits counts as one.
 #[test]
 #[ignore = "slow"]
-fn waits_in_a_short_cold_start_have_an_interval() {
+fn short_cold_start_waits_have_confidence_interval() {
     let scenario = "start = 'cold'
         trials = 8
         duration = '900s'

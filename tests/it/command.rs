@@ -21,13 +21,13 @@ use edgelag_test_support::repository::root;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// Results go to standard output and messages to standard error, for every command.
 #[test]
 #[ignore = "slow"]
 fn successful_commands_print_results_only() {
-    let folder = Folder::with_small();
+    let dir = TestDir::with_small();
     for args in [
         "run small.toml",
         "check small.toml",
@@ -48,20 +48,19 @@ fn successful_commands_print_results_only() {
         "run --help",
         "--version",
     ] {
-        let ran = folder.edgelag(args).run().exits(0).says_nothing();
-        assert!(!ran.stdout().is_empty(), "{args}");
+        let output = dir.edgelag(args).run().exits(0).no_stderr();
+        assert!(!output.stdout().is_empty(), "{args}");
     }
 }
 
 /// Usage on standard error, exit code 2.
 #[test]
-fn no_arguments_give_the_usage() {
-    let folder = Folder::empty();
-    folder
-        .edgelag("")
+fn no_arguments_prints_usage_to_stderr() {
+    let dir = TestDir::empty();
+    dir.edgelag("")
         .run()
         .exits(2)
-        .prints_nothing()
+        .no_stdout()
         .stderr_eq(str![[r#"
 Simulate latency and stale reads in geo-replicated key-value stores
 
@@ -101,7 +100,7 @@ Start with `edgelag new my.toml`, then `edgelag run my.toml`.
 
 #[test]
 fn invalid_arguments_have_exit_code_2() {
-    let folder = Folder::with_small();
+    let dir = TestDir::with_small();
 
     let mut messages = Transcript::default();
     for args in [
@@ -120,18 +119,17 @@ fn invalid_arguments_have_exit_code_2() {
         "check nope.toml",
         "check .",
     ] {
-        folder
-            .edgelag(args)
+        dir.edgelag(args)
             .run()
             .exits(2)
-            .prints_nothing()
+            .no_stdout()
             .add_stderr_to(&mut messages, args);
     }
 
     messages.assert_eq(stored("command/invalid_arguments_have_exit_code_2"));
 
     assert_eq!(
-        folder.names("."),
+        dir.file_names("."),
         ["small.toml"],
         "mistakes leave nothing behind"
     );
@@ -141,60 +139,57 @@ fn invalid_arguments_have_exit_code_2() {
 /// panic.
 #[cfg(target_os = "linux")]
 #[test]
-fn arguments_that_are_not_utf8_cause_no_panic() {
+fn non_utf8_arguments_do_not_panic() {
     use std::ffi::OsStr;
     use std::os::unix::ffi::OsStrExt;
-    let odd = OsStr::from_bytes(b"\xff.toml");
-    let folder = Folder::with_small();
-    folder
-        .edgelag("check")
-        .arg(odd)
+    let non_utf8 = OsStr::from_bytes(b"\xff.toml");
+    let dir = TestDir::with_small();
+    dir.edgelag("check")
+        .arg(non_utf8)
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
 error: cannot read the scenario �.toml: No such file or directory (os error 2)
 
 "#]]);
-    fs::write(folder.at(".").join(odd), SMALL).unwrap();
-    folder.edgelag("run").arg(odd).run().exits(0);
-    folder
-        .edgelag("run small.toml --set")
-        .arg(odd)
+    fs::write(dir.join(".").join(non_utf8), SMALL).unwrap();
+    dir.edgelag("run").arg(non_utf8).run().exits(0);
+    dir.edgelag("run small.toml --set")
+        .arg(non_utf8)
         .run()
         .exits(2);
-    folder
-        .edgelag("run small.toml --seed")
-        .arg(odd)
+    dir.edgelag("run small.toml --seed")
+        .arg(non_utf8)
         .run()
         .exits(2);
-    folder.edgelag("").arg(odd).run().exits(2);
+    dir.edgelag("").arg(non_utf8).run().exits(2);
 }
 
 /// Control characters are shown as escapes.
 #[test]
 fn control_characters_in_arguments_are_escaped() {
-    let folder = Folder::with_small();
+    let dir = TestDir::with_small();
     for args in [
         "check",
         "list presets",
         "run small.toml --set",
         "run small.toml -o",
     ] {
-        let ran = folder
+        let output = dir
             .edgelag(args)
             .arg("\u{1b}]0;pwn\u{7}/x")
             .arg("--color=always")
             .run();
-        assert!(!ran.stderr().contains('\u{7}'), "{args}: {ran:?}");
-        assert!(!ran.stdout().contains('\u{7}'), "{args}: {ran:?}");
+        assert!(!output.stderr().contains('\u{7}'), "{args}: {output:?}");
+        assert!(!output.stdout().contains('\u{7}'), "{args}: {output:?}");
     }
 }
 
 /// A full disk behind standard output is reported as an error.
 #[cfg(target_os = "linux")]
 #[test]
-fn a_full_standard_output_is_a_failure() {
-    let folder = Folder::with_small();
+fn stdout_write_error_fails_command() {
+    let dir = TestDir::with_small();
     for args in [
         "run small.toml",
         "check small.toml",
@@ -208,12 +203,11 @@ fn a_full_standard_output_is_a_failure() {
             .write(true)
             .open("/dev/full")
             .unwrap();
-        folder.edgelag(args).stdout_to(full).run().exits(4);
+        dir.edgelag(args).stdout_to(full).run().exits(4);
     }
 
     assert!(
-        folder
-            .names("results/small")
+        dir.file_names("results/small")
             .contains(&"run.json".to_owned()),
         "the folder is complete"
     );
@@ -221,8 +215,8 @@ fn a_full_standard_output_is_a_failure() {
 
 /// A reader that closes the pipe early, such as `head`, is not an error.
 #[test]
-fn a_broken_pipe_is_no_failure() {
-    let folder = Folder::with_small();
+fn broken_pipe_is_ignored() {
+    let dir = TestDir::with_small();
     for args in [
         "generate schema",
         "generate man",
@@ -233,14 +227,14 @@ fn a_broken_pipe_is_no_failure() {
     ] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
-        folder.edgelag(args).stdout_to(writer).run().exits(0);
+        dir.edgelag(args).stdout_to(writer).run().exits(0);
     }
 }
 
 /// Files are complete even if all standard streams are closed.
 #[test]
 fn closed_streams_do_not_affect_files() {
-    let folder = Folder::with_small();
+    let dir = TestDir::with_small();
     let script = format!(
         "exec {} run small.toml <&- >&- 2>&-",
         env!("CARGO_BIN_EXE_edgelag")
@@ -248,24 +242,24 @@ fn closed_streams_do_not_affect_files() {
     let status = Command::new("sh")
         .arg("-c")
         .arg(script)
-        .current_dir(folder.at("."))
+        .current_dir(dir.join("."))
         .status()
         .unwrap();
     assert_eq!(status.code(), Some(0));
-    assert_complete(&folder, "results/small");
+    assert_complete(&dir, "results/small");
 }
 
 /// A complete results folder: exactly the files that its manifest lists.
 #[track_caller]
-fn assert_complete(folder: &Folder, out: &str) -> Value {
-    let manifest = folder.json(&format!("{out}/run.json"));
+fn assert_complete(dir: &TestDir, out: &str) -> Value {
+    let manifest = dir.json(&format!("{out}/run.json"));
     let files = manifest["files"].as_array().unwrap().iter();
     let mut files: Vec<String> = files
         .map(|name| name.as_str().unwrap().to_owned())
         .collect();
     files.push("run.json".to_owned());
     files.sort();
-    assert_eq!(folder.names(out), files);
+    assert_eq!(dir.file_names(out), files);
     manifest
 }
 
@@ -305,35 +299,33 @@ mix = { read = 0.8, write = 0.2 }
 /// other environment variables.
 #[test]
 fn results_do_not_depend_on_threads_or_environment() {
-    let folder = Folder::empty().file("busy.toml", BUSY);
+    let dir = TestDir::empty().file("busy.toml", BUSY);
     let run = "run busy.toml --png";
-    folder
-        .edgelag(&format!("{run} --threads 1 -o one"))
+    dir.edgelag(&format!("{run} --threads 1 -o one"))
         .run()
         .exits(0);
 
-    let one = folder.results("one");
+    let baseline = dir.results("one");
     for threads in [2, 8] {
-        folder
-            .edgelag(&format!("{run} --threads {threads} -o many"))
+        dir.edgelag(&format!("{run} --threads {threads} -o many"))
             .run()
             .exits(0);
-        assert_same(&folder.results("many"), &one);
+        assert_same(&dir.results("many"), &baseline);
     }
 
-    let elsewhere = folder
+    let command = dir
         .edgelag(&format!("{run} -o many -q"))
         .env("LANG", "de_DE.UTF-8");
-    let elsewhere = elsewhere
+    let command = command
         .env("LC_ALL", "de_DE.UTF-8")
         .env("TZ", "Asia/Kathmandu")
         .env("CI", "1");
-    elsewhere
+    command
         .env("SOURCE_DATE_EPOCH", "0")
         .env("HOME", "/")
         .run()
         .exits(0);
-    assert_same(&folder.results("many"), &one);
+    assert_same(&dir.results("many"), &baseline);
 }
 
 /// The program has no library that could find the fonts of its system, and still writes the titles.
@@ -343,17 +335,17 @@ fn png_charts_are_valid_and_need_no_system_fonts() {
     const TITLE_HEIGHT: usize = 3 * 40;
 
     let packages = fs::read_to_string(root().join("Cargo.lock")).unwrap();
-    for finder in ["font-kit", "fontconfig", "fontdb"] {
-        assert!(!packages.contains(finder), "{finder}");
+    for font_crate in ["font-kit", "fontconfig", "fontdb"] {
+        assert!(!packages.contains(font_crate), "{font_crate}");
     }
 
-    let folder = Folder::with_small();
-    folder.edgelag("run small.toml --png -o out").run().exits(0);
-    let names = folder.names("out");
+    let dir = TestDir::with_small();
+    dir.edgelag("run small.toml --png -o out").run().exits(0);
+    let names = dir.file_names("out");
     assert!(names.contains(&"latency.svg".to_owned()), "{names:?}");
 
     for chart in names.iter().filter_map(|name| name.strip_suffix(".svg")) {
-        let file = Cursor::new(folder.bytes(&format!("out/{chart}.png")));
+        let file = Cursor::new(dir.bytes(&format!("out/{chart}.png")));
         let mut reader = png::Decoder::new(file).read_info().unwrap();
         let mut pixels = vec![0; reader.output_buffer_size().unwrap()];
         let frame = reader.next_frame(&mut pixels).unwrap();
@@ -374,52 +366,49 @@ fn assert_same(a: &[(String, Vec<u8>)], b: &[(String, Vec<u8>)]) {
     assert_eq!(a.len(), b.len());
 }
 
-fn summary_with(folder: &Folder, seed: &str) -> String {
-    folder
-        .edgelag(&format!("run small.toml -q -o out {seed}"))
+fn summary_with(dir: &TestDir, seed: &str) -> String {
+    dir.edgelag(&format!("run small.toml -q -o out {seed}"))
         .run()
         .exits(0)
-        .prints_nothing();
-    folder.text("out/summary.csv")
+        .no_stdout();
+    dir.text("out/summary.csv")
 }
 
 #[test]
 #[ignore = "slow"]
-fn results_depend_on_the_seed() {
-    let folder = Folder::with_small();
-    let seventh = summary_with(&folder, "--seed 7");
+fn results_depend_on_seed() {
+    let dir = TestDir::with_small();
+    let baseline = summary_with(&dir, "--seed 7");
     assert_eq!(
-        seventh,
-        summary_with(&folder, ""),
+        baseline,
+        summary_with(&dir, ""),
         "7 is the seed of the file"
     );
-    assert_eq!(seventh, summary_with(&folder, "--set seed=7"));
-    assert_ne!(seventh, summary_with(&folder, "--seed 8"));
+    assert_eq!(baseline, summary_with(&dir, "--set seed=7"));
+    assert_ne!(baseline, summary_with(&dir, "--seed 8"));
 
-    let greatest = "--seed 9223372036854775807";
-    assert_ne!(seventh, summary_with(&folder, greatest));
+    let max_seed = "--seed 9223372036854775807";
+    assert_ne!(baseline, summary_with(&dir, max_seed));
 }
 
 /// `check` prints the seed. A run records it in the command that repeats it.
 #[test]
-fn the_seed_is_printed_or_recorded() {
-    let folder = Folder::with_small();
-    let printed = folder
+fn seed_is_printed_or_recorded() {
+    let dir = TestDir::with_small();
+    let stdout = dir
         .edgelag("check small.toml --seed 4711")
         .run()
         .exits(0)
         .stdout();
-    assert!(printed.contains("seed 4711 · "), "{printed}");
+    assert!(stdout.contains("seed 4711 · "), "{stdout}");
 
-    folder.edgelag("run small.toml --seed 4711").run().exits(0);
+    dir.edgelag("run small.toml --seed 4711").run().exits(0);
     assert!(
-        folder
-            .text("results/small/report.html")
+        dir.text("results/small/report.html")
             .contains("--seed 4711")
     );
     assert_eq!(
-        folder
-            .edgelag("run small.toml --seed 4711 -q")
+        dir.edgelag("run small.toml --seed 4711 -q")
             .run()
             .exits(0)
             .stdout(),
@@ -429,10 +418,10 @@ fn the_seed_is_printed_or_recorded() {
 
 /// If the stream is a pipe, messages have color only on request.
 #[test]
-fn color_follows_the_options() {
-    let folder = Folder::with_small();
+fn color_respects_flag_and_environment() {
+    let dir = TestDir::with_small();
     let colored = |args: &str, name: &str, value: &str| {
-        let run = folder
+        let run = dir
             .edgelag(&format!("check small.toml --set x=1 {args}"))
             .env(name, value);
         run.run().exits(2).stderr().contains('\u{1b}')
@@ -445,16 +434,16 @@ fn color_follows_the_options() {
 }
 
 #[test]
-fn json_is_json_and_only_that() {
-    let folder = Folder::with_small();
-    let ran = folder
+fn json_output_contains_only_json() {
+    let dir = TestDir::with_small();
+    let output = dir
         .edgelag("run small.toml --format json")
         .run()
         .exits(0)
-        .says_nothing();
-    let all = ran.json();
-    let estimates = all["estimates"].as_array().unwrap();
-    let rows = folder.text("results/small/summary.csv").lines().count() - 1;
+        .no_stderr();
+    let results = output.json();
+    let estimates = results["estimates"].as_array().unwrap();
+    let rows = dir.text("results/small/summary.csv").lines().count() - 1;
 
     assert_eq!(
         estimates.len(),
@@ -467,38 +456,32 @@ fn json_is_json_and_only_that() {
         .find(|row| row["metric"] == "stale_rate" && row["location"] == "*");
     assert!((0.0..=1.0).contains(&stale.unwrap()["value"].as_f64().unwrap()));
 
-    let schema = folder.edgelag("generate schema").run().exits(0).stdout();
+    let schema = dir.edgelag("generate schema").run().exits(0).stdout();
     let schema: Value = serde_json::from_str(&schema).expect("it is JSON");
     assert!(schema["properties"]["duration"].is_object());
 }
 
 /// The first steps in the help text.
 #[test]
-fn a_new_scenario_can_be_checked_and_run() {
-    let folder = Folder::empty();
-    folder
-        .edgelag("new my.toml")
+fn new_scenario_checks_and_runs() {
+    let dir = TestDir::empty();
+    dir.edgelag("new my.toml")
         .run()
         .exits(0)
-        .prints_nothing()
+        .no_stdout()
         .stderr_eq(str![[r#"
 created my.toml; run it with: edgelag run my.toml
 created scenario.schema.json, the JSON Schema for editor support
 
 "#]]);
 
-    let text = folder.text("my.toml");
-    assert_eq!(folder.edgelag("new").run().exits(0).stdout(), text);
-    folder
-        .edgelag("check my.toml")
-        .run()
-        .exits(0)
-        .says_nothing();
-    folder.edgelag("run my.toml").run().exits(0).says_nothing();
-    assert_complete(&folder, "results/my");
+    let text = dir.text("my.toml");
+    assert_eq!(dir.edgelag("new").run().exits(0).stdout(), text);
+    dir.edgelag("check my.toml").run().exits(0).no_stderr();
+    dir.edgelag("run my.toml").run().exits(0).no_stderr();
+    assert_complete(&dir, "results/my");
 
-    folder
-        .edgelag("new my.toml --on dynamo-quorum")
+    dir.edgelag("new my.toml --on dynamo-quorum")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -507,38 +490,34 @@ error: my.toml already exists
 
 "#]]);
 
-    assert_eq!(folder.text("my.toml"), text, "nothing is overwritten");
-    folder.edgelag("new missing/my.toml").run().exits(0);
-    assert_eq!(folder.text("missing/my.toml"), text);
+    assert_eq!(dir.text("my.toml"), text, "nothing is overwritten");
+    dir.edgelag("new missing/my.toml").run().exits(0);
+    assert_eq!(dir.text("missing/my.toml"), text);
 
-    folder
-        .edgelag("new my.toml/my.toml")
+    dir.edgelag("new my.toml/my.toml")
         .run()
         .exits(4)
         .stderr_eq(str![[r#"
 error: writing my.toml/my.toml: Not a directory (os error 20)
 
 "#]]);
-    folder
-        .edgelag("new other.toml --on dynamo-quorum")
+    dir.edgelag("new other.toml --on dynamo-quorum")
         .run()
         .exits(0);
-    folder.edgelag("check other.toml").run().exits(0);
+    dir.edgelag("check other.toml").run().exits(0);
 }
 
 #[test]
-fn a_scenario_can_come_by_standard_input() {
-    let folder = Folder::empty();
-    folder
-        .edgelag("run -")
+fn reads_scenario_from_stdin() {
+    let dir = TestDir::empty();
+    dir.edgelag("run -")
         .stdin(SMALL.as_bytes())
         .run()
         .exits(0)
-        .says_nothing();
-    assert_complete(&folder, "results/stdin");
+        .no_stderr();
+    assert_complete(&dir, "results/stdin");
 
-    folder
-        .edgelag("check -")
+    dir.edgelag("check -")
         .stdin(b"")
         .run()
         .exits(2)
@@ -553,46 +532,44 @@ error: the scenario is empty
 #[test]
 #[ignore = "slow"]
 fn all_included_scenarios_pass_check() {
-    let folder = Folder::empty();
-    let listed = folder.edgelag("list presets").run().exits(0).stdout();
-    let presets: Vec<&str> = listed.lines().take_while(|line| !line.is_empty()).collect();
+    let dir = TestDir::empty();
+    let listing = dir.edgelag("list presets").run().exits(0).stdout();
+    let presets: Vec<&str> = listing
+        .lines()
+        .take_while(|line| !line.is_empty())
+        .collect();
     assert!(presets.len() >= 3);
 
     for line in presets {
         let name = line.split_whitespace().next().unwrap();
-        folder
-            .edgelag(&format!("check preset:{name}"))
+        dir.edgelag(&format!("check preset:{name}"))
             .run()
             .exits(0)
-            .says_nothing();
+            .no_stderr();
 
-        let text = folder
+        let text = dir
             .edgelag(&format!("list presets {name}"))
             .run()
             .exits(0)
             .stdout();
-        fs::write(folder.at("mine.toml"), text).unwrap();
-        folder
-            .edgelag(&format!("check preset:{name} --on mine.toml"))
+        fs::write(dir.join("mine.toml"), text).unwrap();
+        dir.edgelag(&format!("check preset:{name} --on mine.toml"))
             .run()
             .exits(0)
-            .says_nothing();
+            .no_stderr();
     }
 
     let mut files = 0;
-    let folders = [scenarios(), scenarios().join("bench")];
-    for entry in folders
-        .iter()
-        .flat_map(|folder| fs::read_dir(folder).unwrap())
-    {
+    let dirs = [scenarios_dir(), scenarios_dir().join("bench")];
+    for entry in dirs.iter().flat_map(|dir| fs::read_dir(dir).unwrap()) {
         let path = entry.unwrap().path();
         if path
             .extension()
             .is_some_and(|extension| extension == "toml")
         {
-            let ran = folder.edgelag("check").arg(&path).run().exits(0);
+            let output = dir.edgelag("check").arg(&path).run().exits(0);
             // Benchmarks need a single trial. The warning about missing intervals is expected.
-            let expected = if ran.stdout().contains("\n1 trial ") {
+            let expected = if output.stdout().contains("\n1 trial ") {
                 "warning: one trial gives no confidence intervals; set `trials` to 2 or more\n"
             } else {
                 ""
@@ -600,12 +577,13 @@ fn all_included_scenarios_pass_check() {
             if path.ends_with("retry-storm.toml") {
                 // Its overload is the point.
                 assert!(
-                    ran.stderr()
+                    output
+                        .stderr()
                         .starts_with("warning: offered load exceeds capacity"),
                     "{path:?}"
                 );
             } else {
-                let stderr = ran.stderr();
+                let stderr = output.stderr();
                 let titles: String = stderr
                     .split_inclusive('\n')
                     .filter(|line| line.starts_with(char::is_alphabetic))
@@ -619,17 +597,16 @@ fn all_included_scenarios_pass_check() {
     assert!(files > 0);
 }
 
-fn scenarios() -> std::path::PathBuf {
+fn scenarios_dir() -> std::path::PathBuf {
     root().join("scenarios")
 }
 
 /// The first command of the README is interactive: it takes less than a second.
 #[test]
-fn the_quickstart_is_quick() {
-    let folder = Folder::empty();
-    folder
-        .edgelag("run -o out")
-        .arg(scenarios().join("quickstart.toml"))
+fn quickstart_is_fast() {
+    let dir = TestDir::empty();
+    dir.edgelag("run -o out")
+        .arg(scenarios_dir().join("quickstart.toml"))
         .cpu_limit(15)
         .run()
         .exits(0);
@@ -637,17 +614,18 @@ fn the_quickstart_is_quick() {
 
 /// `edgelag list metrics` shows every metric with its meaning.
 #[test]
-fn the_command_lists_them() {
-    let listed = Folder::empty()
+fn list_metrics_describes_every_metric() {
+    let listing = TestDir::empty()
         .edgelag("list metrics")
         .run()
         .exits(0)
         .stdout();
     for metric in METRICS {
-        let has_it = |line: &str| line.starts_with(metric.name) && line.contains(metric.meaning);
+        let describes_metric =
+            |line: &str| line.starts_with(metric.name) && line.contains(metric.meaning);
         assert!(
-            listed.lines().any(has_it),
-            "{} is not in {listed}",
+            listing.lines().any(describes_metric),
+            "{} is not in {listing}",
             metric.name
         );
     }
@@ -655,8 +633,8 @@ fn the_command_lists_them() {
 
 /// By hand: two locations send 20 operations/s each, for 22 s in each of four trials.
 #[test]
-fn check_prints_the_offered_load_and_the_operations() {
-    Folder::with_small()
+fn check_prints_offered_load_and_operation_count() {
+    TestDir::with_small()
         .edgelag("check small.toml --set start=cold")
         .run()
         .exits(0)

@@ -11,20 +11,20 @@ use snapbox::str;
 
 use edgelag_experiment::{self as experiment, CaseTrials};
 use edgelag_model::workload::OpKind;
-use edgelag_scenario::{self as scenario, Scenario, Workloads};
-use edgelag_sim::counters::NamespaceTally;
-use edgelag_test_support::lab::{self, outcomes};
+use edgelag_scenario::{self as scenario, Scenario, WorkloadPolicy};
+use edgelag_sim::counters::NamespaceCounters;
+use edgelag_test_support::lab::{self, run_cases};
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::assert_text;
 
-use crate::edgelag::{Folder, TableRow};
+use crate::edgelag::{TableRow, TestDir};
 
 const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,\
                       ci_lo,ci_hi,verdict,phase";
 
 /// The small scenario with variants.
-fn with(variants: &str) -> String {
-    format!("{SMALL}{variants}")
+fn small_with(extra_toml: &str) -> String {
+    format!("{SMALL}{extra_toml}")
 }
 
 /// A partial and a strict quorum without caches.
@@ -39,35 +39,35 @@ const QUORUMS: &str = r#"
 
 /// The rows of `comparison.csv` in a results folder.
 #[track_caller]
-fn comparison(folder: &Folder, results: &str) -> Vec<TableRow> {
-    let name = format!("{results}/comparison.csv");
-    assert_eq!(folder.text(&name).lines().next(), Some(HEADER));
-    folder.table(&name)
+fn read_comparison(dir: &TestDir, results_dir: &str) -> Vec<TableRow> {
+    let name = format!("{results_dir}/comparison.csv");
+    assert_eq!(dir.text(&name).lines().next(), Some(HEADER));
+    dir.table(&name)
 }
 
 /// Whether a row is about this metric of the reads at all locations.
-fn is_of_all_reads(row: &TableRow, metric: &str) -> bool {
+fn is_global_read_row(row: &TableRow, metric: &str) -> bool {
     row["location"] == "*" && row["op"] == "read" && row["metric"] == metric
 }
 
 /// Identical variants have a difference of exactly 0.
 #[test]
-fn identical_variants_have_no_difference() {
-    let twins = with("[variant.a]\n[variant.b]\n");
-    let folder = Folder::with_small().file("twins.toml", twins);
+fn identical_variants_differ_by_exactly_zero() {
+    let twins = small_with("[variant.a]\n[variant.b]\n");
+    let dir = TestDir::with_small().file("twins.toml", twins);
     for (args, out) in [
         ("small.toml small.toml", "small-vs-small-2"),
         ("twins.toml", "twins"),
     ] {
-        let ran = folder.edgelag(&format!("run {args} -v")).run().exits(0);
+        let output = dir.edgelag(&format!("run {args} -v")).run().exits(0);
         let warning = if out == "twins" {
             "warning: the variants `a` and `b` are identical\n"
         } else {
             ""
         };
-        assert_eq!(ran.stderr(), warning);
+        assert_eq!(output.stderr(), warning);
 
-        let rows = comparison(&folder, &format!("results/{out}"));
+        let rows = read_comparison(&dir, &format!("results/{out}"));
         assert!(rows.len() > 50, "{}", rows.len());
         for row in rows {
             assert_eq!(row["value_a"], row["value_b"], "{row:?}");
@@ -78,9 +78,11 @@ fn identical_variants_have_no_difference() {
         }
 
         assert!(
-            ran.stdout().contains("Summary\n  No clear difference in "),
+            output
+                .stdout()
+                .contains("Summary\n  No clear difference in "),
             "{}",
-            ran.stdout()
+            output.stdout()
         );
     }
 }
@@ -94,13 +96,13 @@ struct Arrivals {
     writes_by_time: Vec<u64>,
 }
 
-fn arrivals(tally: &NamespaceTally) -> Arrivals {
+fn arrivals(counters: &NamespaceCounters) -> Arrivals {
     let mut arrivals = Arrivals::default();
-    for location in tally.locations.iter().flatten() {
+    for location in counters.locations.iter().flatten() {
         let counts = OpKind::ALL.map(|op| location.op(op).latency.count());
         arrivals.by_location.extend(counts);
     }
-    for (slice, reads) in tally.timeline.iter().zip(&tally.all.timeline) {
+    for (slice, reads) in counters.timeline.iter().zip(&counters.all.timeline) {
         arrivals.reads_by_time.push(reads.stale.of);
         arrivals.writes_by_time.push(slice.counts.writes);
     }
@@ -108,9 +110,9 @@ fn arrivals(tally: &NamespaceTally) -> Arrivals {
 }
 
 /// The small scenario with variants, on a network with random delays.
-fn on_the_backbone(variants: &str) -> Scenario {
+fn load_on_backbone(variants: &str) -> Scenario {
     lab::load_with(
-        &with(variants),
+        &small_with(variants),
         &["network.rtt.geo.profile=backbone".to_owned()],
     )
 }
@@ -118,8 +120,8 @@ fn on_the_backbone(variants: &str) -> Scenario {
 /// Common random numbers: variants differ only in how they handle the same operations. Here the
 /// variants share only two locations.
 #[test]
-fn variants_have_the_same_arrivals() {
-    let scenario = on_the_backbone(indoc! {r#"
+fn variants_share_arrivals() {
+    let scenario = load_on_backbone(indoc! {r#"
         [variant.cached]
         [variant.strict]
         "namespace.kv.cache" = {}
@@ -132,10 +134,10 @@ fn variants_have_the_same_arrivals() {
         "namespace.kv.replication.primary-backup.lag" = "100ms"
     "#});
 
-    let outcomes = outcomes(&scenario);
-    for other in &outcomes[1..] {
+    let case_trials = run_cases(&scenario);
+    for other in &case_trials[1..] {
         assert_eq!(other.numbers, [0, 1, 2, 3]);
-        for (first_trial, other_trial) in outcomes[0].trials.iter().zip(&other.trials) {
+        for (first_trial, other_trial) in case_trials[0].trials.iter().zip(&other.trials) {
             let expected = arrivals(&first_trial.namespaces[0]);
             assert_eq!(
                 arrivals(&other_trial.namespaces[0]),
@@ -149,8 +151,8 @@ fn variants_have_the_same_arrivals() {
 }
 
 /// The sum of the latencies of all writes, for each trial.
-fn write_times(outcome: &CaseTrials) -> Vec<u128> {
-    outcome
+fn write_latency_sums(case_trials: &CaseTrials) -> Vec<u128> {
+    case_trials
         .trials
         .iter()
         .map(|trial| trial.namespaces[0].all.op(OpKind::Write).latency.sum())
@@ -159,21 +161,24 @@ fn write_times(outcome: &CaseTrials) -> Vec<u128> {
 
 /// Writes do not pass caches, so over the same links they take the same time with and without one.
 #[test]
-fn variants_have_the_same_links() {
-    let scenario = on_the_backbone(indoc! {r#"
+fn variants_share_link_delays() {
+    let scenario = load_on_backbone(indoc! {r#"
         [variant.one]
         "namespace.kv.replication.quorum.w" = 2
         [variant.two]
         "namespace.kv.replication.quorum.w" = 2
         "namespace.kv.cache" = {}
     "#});
-    let outcomes = outcomes(&scenario);
-    assert_eq!(write_times(&outcomes[0]), write_times(&outcomes[1]));
+    let case_trials = run_cases(&scenario);
+    assert_eq!(
+        write_latency_sums(&case_trials[0]),
+        write_latency_sums(&case_trials[1])
+    );
 }
 
 /// The row of a comparison in JSON that is about the reads of all locations.
 #[track_caller]
-fn row_of_reads<'a>(rows: &'a [Value], metric: &str, stat: &str) -> &'a Value {
+fn global_read_row<'a>(rows: &'a [Value], metric: &str, stat: &str) -> &'a Value {
     rows.iter()
         .filter(|row| row["location"] == "*" && row["op"] == "read")
         .find(|row| row["metric"] == metric && row["stat"] == stat)
@@ -182,72 +187,71 @@ fn row_of_reads<'a>(rows: &'a [Value], metric: &str, stat: &str) -> &'a Value {
 
 #[test]
 fn verdicts_appear_in_text_tables_and_json() {
-    let folder = Folder::empty().file("q.toml", with(QUORUMS));
-    let ran = folder
-        .edgelag("run q.toml -v")
-        .run()
-        .exits(0)
-        .says_nothing();
-    let output = ran.stdout();
+    let dir = TestDir::empty().file("q.toml", small_with(QUORUMS));
+    let output = dir.edgelag("run q.toml -v").run().exits(0).no_stderr();
+    let stdout = output.stdout();
 
     for line in [
         "Stale reads: 1.4% → 0% with strict\n",
         "Run      4 trials of 22 s\n",
         "Report   results/q/report.html\n",
     ] {
-        assert!(output.contains(line), "`{line}` is not in:\n{output}");
+        assert!(stdout.contains(line), "`{line}` is not in:\n{stdout}");
     }
 
-    let json = folder
+    let json = dir
         .edgelag("run q.toml --format json")
         .run()
         .exits(0)
-        .says_nothing()
+        .no_stderr()
         .stdout();
-    let all: Value = serde_json::from_str(&json).expect("it is JSON");
-    assert_eq!(all["seed"], 7);
-    assert_eq!(all["trials"], 4);
-    assert_eq!(all["variants"], serde_json::json!(["weak", "strict"]));
+    let document: Value = serde_json::from_str(&json).expect("it is JSON");
+    assert_eq!(document["seed"], 7);
+    assert_eq!(document["trials"], 4);
+    assert_eq!(document["variants"], serde_json::json!(["weak", "strict"]));
 
-    let rows = all["comparison"].as_array().unwrap();
-    let table = comparison(&folder, "results/q");
+    let rows = document["comparison"].as_array().unwrap();
+    let table = read_comparison(&dir, "results/q");
     assert_eq!(rows.len(), table.len());
 
-    let stale = row_of_reads(rows, "stale_rate", "rate");
+    let stale = global_read_row(rows, "stale_rate", "rate");
     let number = |key: &str| stale[key].as_f64().unwrap();
     assert_eq!(stale["verdict"], "b lower");
     assert_eq!(number("difference"), number("value_b") - number("value_a"));
     assert!(number("ci_lo") < number("difference"));
     assert!(number("ci_hi") < 0.0);
 
-    assert_eq!(row_of_reads(rows, "latency", "p50")["verdict"], "b higher");
     assert_eq!(
-        row_of_reads(rows, "fresh_at_commit", "rate")["verdict"],
+        global_read_row(rows, "latency", "p50")["verdict"],
         "b higher"
     );
     assert_eq!(
-        row_of_reads(rows, "throughput", "rate")["verdict"],
+        global_read_row(rows, "fresh_at_commit", "rate")["verdict"],
+        "b higher"
+    );
+    assert_eq!(
+        global_read_row(rows, "throughput", "rate")["verdict"],
         "identical",
         "they are the same operations"
     );
 
     // The values match the summary.
-    let summary = folder.table("results/q/summary.csv");
-    let compared = table
+    let summary = dir.table("results/q/summary.csv");
+    let comparison_row = table
         .iter()
-        .find(|row| is_of_all_reads(row, "stale_rate"))
+        .find(|row| is_global_read_row(row, "stale_rate"))
         .unwrap();
     for (case, column) in [("weak", "value_a"), ("strict", "value_b")] {
-        let summarized = summary
+        let summary_row = summary
             .iter()
-            .find(|row| row["case"] == case && is_of_all_reads(row, "stale_rate"));
-        assert_eq!(compared[column], summarized.unwrap()["value"]);
+            .find(|row| row["case"] == case && is_global_read_row(row, "stale_rate"));
+        assert_eq!(comparison_row[column], summary_row.unwrap()["value"]);
     }
 }
 
 #[test]
-fn differences_have_a_direction_if_they_are_significant() {
-    let text = with(indoc! {r#"
+fn only_significant_differences_have_direction() {
+    let text = small_with(indoc! {r#"
         [variant.usual]
         [variant.busy]
         "client.users.arrivals" = { poisson = "60/s" }
@@ -255,39 +259,37 @@ fn differences_have_a_direction_if_they_are_significant() {
         namespace.kv.cache.edge.ttl = "2001ms"
     "#});
 
-    let folder = Folder::empty().file("s.toml", text);
-    folder.edgelag("run s.toml").run().exits(0).says_nothing();
-    let rows = comparison(&folder, "results/s");
-    let of = |variant: &str, metric: &str| {
+    let dir = TestDir::empty().file("s.toml", text);
+    dir.edgelag("run s.toml").run().exits(0).no_stderr();
+    let rows = read_comparison(&dir, "results/s");
+    let row_for = |variant: &str, metric: &str| {
         rows.iter()
-            .find(|row| row["b"] == variant && is_of_all_reads(row, metric))
+            .find(|row| row["b"] == variant && is_global_read_row(row, metric))
             .unwrap_or_else(|| panic!("no {metric} of {variant}"))
     };
 
     for metric in ["throughput", "origin_requests", "hit_ratio"] {
-        assert_eq!(of("busy", metric)["verdict"], "b higher", "{metric}");
+        assert_eq!(row_for("busy", metric)["verdict"], "b higher", "{metric}");
     }
 
-    let alike = of("alike", "stale_rate");
+    let alike = row_for("alike", "stale_rate");
     assert_eq!(alike["verdict"], "no significant difference");
 }
 
 #[test]
-fn comparisons_do_not_depend_on_threads() {
-    let folder = Folder::empty().file("q.toml", with(QUORUMS));
-    folder
-        .edgelag("run q.toml --threads 1 -o one -q")
+fn comparison_is_independent_of_thread_count() {
+    let dir = TestDir::empty().file("q.toml", small_with(QUORUMS));
+    dir.edgelag("run q.toml --threads 1 -o one -q")
         .run()
         .exits(0)
-        .prints_nothing();
-    folder
-        .edgelag("run q.toml --threads 2 -o two -q")
+        .no_stdout();
+    dir.edgelag("run q.toml --threads 2 -o two -q")
         .run()
         .exits(0)
-        .prints_nothing();
+        .no_stdout();
 
-    let one = folder.results("one");
-    let two = folder.results("two");
+    let one = dir.results("one");
+    let two = dir.results("two");
     assert!(one.iter().any(|(name, _)| name == "comparison.csv"));
 
     for ((name, a), (other, b)) in one.iter().zip(&two) {
@@ -297,7 +299,7 @@ fn comparisons_do_not_depend_on_threads() {
 }
 
 /// The text under `key` in each entry of a list.
-fn texts_at<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
+fn string_fields<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
     let entries = list.as_array().unwrap();
     entries
         .iter()
@@ -306,18 +308,18 @@ fn texts_at<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
 }
 
 /// The rest of each row that begins with `start`.
-fn rows_after(start: &str, table: &str) -> Vec<String> {
+fn rows_with_prefix(prefix: &str, table: &str) -> Vec<String> {
     table
         .lines()
-        .filter_map(|row| row.strip_prefix(start))
+        .filter_map(|row| row.strip_prefix(prefix))
         .map(str::to_owned)
         .collect()
 }
 
 /// Each variant can be rerun alone with the settings in `run.json`.
 #[test]
-fn the_manifest_lists_each_variant() {
-    let text = with(indoc! {r#"
+fn manifest_reproduces_each_variant() {
+    let text = small_with(indoc! {r#"
         [variant.own]
         [variant.preset]
         system = "workers-kv"
@@ -326,16 +328,15 @@ fn the_manifest_lists_each_variant() {
     .replace("replicas = [\"FRA\", \"IAD\", \"SIN\"]\n", "")
     .replace("replication.quorum = { r = 1, w = 2 }\n", "")
     .replace("[variant.own]", "[variant.own]\nreplicas = ['FRA']");
-    let folder = Folder::empty().file("s.toml", text);
-    folder
-        .edgelag("run s.toml --trials 3 --set duration=12s --set network.rtt.geo.profile=backbone")
+    let dir = TestDir::empty().file("s.toml", text);
+    dir.edgelag("run s.toml --trials 3 --set duration=12s --set network.rtt.geo.profile=backbone")
         .run()
         .exits(0);
 
-    let manifest = folder.json("results/s/run.json");
+    let manifest = dir.json("results/s/run.json");
     assert_eq!(
-        texts_at(&manifest["cases"], "case"),
-        texts_at(&manifest["variants"], "name")
+        string_fields(&manifest["cases"], "case"),
+        string_fields(&manifest["variants"], "name")
     );
 
     let resolved = manifest["variants"][1]["resolved"].as_str().unwrap();
@@ -344,37 +345,38 @@ fn the_manifest_lists_each_variant() {
         "{resolved}"
     );
 
-    let again = Folder::empty().file("preset.toml", resolved);
-    again.edgelag("run preset.toml").run().exits(0);
+    let rerun_dir = TestDir::empty().file("preset.toml", resolved);
+    rerun_dir.edgelag("run preset.toml").run().exits(0);
 
-    let alone = rows_after("preset,,", &again.text("results/preset/summary.csv"));
-    let as_variant = rows_after("s,preset,", &folder.text("results/s/summary.csv"));
-    assert!(!alone.is_empty());
-    assert_eq!(as_variant, alone);
+    let standalone_rows =
+        rows_with_prefix("preset,,", &rerun_dir.text("results/preset/summary.csv"));
+    let variant_rows = rows_with_prefix("s,preset,", &dir.text("results/s/summary.csv"));
+    assert!(!standalone_rows.is_empty());
+    assert_eq!(variant_rows, standalone_rows);
 }
 
 /// A folder with `small.toml` and `other.toml`, which differ in seed, trials and TTL.
-fn two_files() -> Folder {
+fn two_files() -> TestDir {
     let other = SMALL
         .replace("seed = 7\ntrials = 4\n", "seed = 8\ntrials = 9\n")
         .replace(r#"ttl = "2s""#, r#"ttl = "1s""#);
-    Folder::with_small().file("other.toml", other)
+    TestDir::with_small().file("other.toml", other)
 }
 
 /// The seed is that of the first file.
 #[test]
-fn several_files_are_run_with_one_seed() {
-    let folder = two_files();
-    let ran = folder.edgelag("run small.toml other.toml").run().exits(0);
+fn all_files_use_seed_from_first_file() {
+    let dir = two_files();
+    let output = dir.edgelag("run small.toml other.toml").run().exits(0);
     assert_text(
-        ran.stderr(),
+        output.stderr(),
         str![[r#"
 note: all variants run with `seed` = 7, the value of `small`; `other` has 8
 
 "#]],
     );
 
-    let manifest = folder.json("results/small-vs-other/run.json");
+    let manifest = dir.json("results/small-vs-other/run.json");
     assert_eq!(manifest["cases"][1]["trials"], 9);
     assert!(
         manifest["variants"][1]["resolved"]
@@ -389,22 +391,22 @@ note: all variants run with `seed` = 7, the value of `small`; `other` has 8
 }
 
 #[test]
-fn settings_apply_to_all_files() {
-    let folder = two_files();
+fn overrides_apply_to_all_files() {
+    let dir = two_files();
     let settings = "--seed 3 --trials 2 --set namespace.kv.cache.edge.ttl=4s -o out";
-    let ran = folder
+    let output = dir
         .edgelag(&format!("run small.toml other.toml {settings}"))
         .run()
         .exits(0);
-    assert_eq!(ran.stderr(), "");
+    assert_eq!(output.stderr(), "");
     assert!(
-        ran.stdout().contains("Run      2 trials of ")
-            && folder.text("out/run.json").contains("\"seed\": 3"),
+        output.stdout().contains("Run      2 trials of ")
+            && dir.text("out/run.json").contains("\"seed\": 3"),
         "{}",
-        ran.stdout()
+        output.stdout()
     );
 
-    let rows = comparison(&folder, "out");
+    let rows = read_comparison(&dir, "out");
     assert!(
         rows.iter().all(|row| row["verdict"] == "identical"),
         "the setting makes them the same"
@@ -412,20 +414,20 @@ fn settings_apply_to_all_files() {
 }
 
 #[test]
-fn files_are_compared_at_their_common_locations() {
-    let folder = Folder::with_small().with_cards();
-    let ran = folder
+fn compares_files_at_common_locations() {
+    let dir = TestDir::with_small().with_cards();
+    let output = dir
         .edgelag("run cards/dynamo-quorum.toml small.toml --trials 2 --allow-different-workloads")
         .run()
         .exits(0);
     assert_eq!(
-        ran.stderr(),
+        output.stderr(),
         "note: all variants run with `seed` = 1, the value of `dynamo-quorum`; `small` has 7\n\
          note: the variants are measured over different periods: `dynamo-quorum` from 10 s to 130 \
          s, `small` from 2 s to 22 s\n"
     );
 
-    let rows = comparison(&folder, "results/dynamo-quorum-vs-small");
+    let rows = read_comparison(&dir, "results/dynamo-quorum-vs-small");
     let mut locations: Vec<&str> = rows.iter().map(|row| row["location"].as_str()).collect();
     locations.sort_unstable();
     locations.dedup();
@@ -435,7 +437,7 @@ fn files_are_compared_at_their_common_locations() {
 /// Every read takes exactly one round trip, so each difference is significant. Only one of more
 /// than 5% is worth a line.
 #[test]
-fn small_differences_are_left_to_the_table() {
+fn summary_omits_small_differences() {
     let text = indoc! {r#"
         trials = 2
         duration = "20s"
@@ -457,18 +459,18 @@ fn small_differences_are_left_to_the_table() {
         ("104ms", "No clear difference in read latency"),
         ("106ms", "100 ms → 106 ms with far"),
     ] {
-        let folder = Folder::empty().file("case.toml", text.replace("FAR", far));
-        let ran = folder.edgelag("run case.toml").run().exits(0);
-        assert!(ran.stdout().contains(summary), "{}", ran.stdout());
+        let dir = TestDir::empty().file("case.toml", text.replace("FAR", far));
+        let output = dir.edgelag("run case.toml").run().exits(0);
+        assert!(output.stdout().contains(summary), "{}", output.stdout());
     }
 }
 
 /// Property: a setting of a swept key, or of a table that contains it, gives the cases of the
 /// scenario without that axis.
 #[test]
-fn a_setting_replaces_the_axis_of_its_key() {
-    let seeds = with("[sweep]\nseed = [3, 4]\n");
-    let cases_of = |text: &str, setting: &str| {
+fn override_replaces_sweep_axis() {
+    let seeds = small_with("[sweep]\nseed = [3, 4]\n");
+    let cases_for = |text: &str, setting: &str| {
         let scenario = edgelag_test_support::lab::load_with(text, &[setting.to_owned()]);
         format!("{:?}", scenario.cases)
     };
@@ -483,16 +485,16 @@ fn a_setting_replaces_the_axis_of_its_key() {
             "namespace.kv.cache.edge={ ttl = '3s' }",
             "namespace.kv.cache.edge=off",
         ] {
-            assert_eq!(cases_of(&both, setting), cases_of(&seeds, setting));
+            assert_eq!(cases_for(&both, setting), cases_for(&seeds, setting));
         }
     }
 }
 
 #[test]
-fn a_setting_leaves_the_other_keys_of_a_joint_axis() {
+fn override_keeps_other_keys_in_joint_axis() {
     for name in ["x", "x.y", "'x.y'"] {
         let axis = "{ keys = ['seed', 'trials'], values = [3, 4] }";
-        let text = with(&format!("[sweep]\n{name} = {axis}\n"));
+        let text = small_with(&format!("[sweep]\n{name} = {axis}\n"));
         let cases = edgelag_test_support::lab::load_with(&text, &["trials=9".to_owned()]).cases;
 
         let values: Vec<_> = cases
@@ -504,15 +506,15 @@ fn a_setting_leaves_the_other_keys_of_a_joint_axis() {
 }
 
 #[test]
-fn a_flag_fixes_a_swept_table() {
-    let text = with("[sweep]\nnamespace.kv.cache.edge = [{ ttl = '1s' }, { ttl = '2s' }]\n");
+fn override_pins_swept_table() {
+    let text = small_with("[sweep]\nnamespace.kv.cache.edge = [{ ttl = '1s' }, { ttl = '2s' }]\n");
     let scenario = edgelag_test_support::lab::load_with(&text, &["ttl=3s".to_owned()]);
     assert_eq!(scenario.cases.len(), 1);
 }
 
 #[test]
-fn a_key_cannot_be_both_set_and_varied() {
-    Folder::with_small()
+fn rejects_key_both_set_and_varied() {
+    TestDir::with_small()
         .edgelag("check small.toml --vary ttl=1s,2s --set ttl=3s")
         .run()
         .exits(2)
@@ -530,59 +532,58 @@ error: `namespace.kv.cache.edge.ttl` is both set and varied
 
 /// Compares namespaces of the same name and lists the others as not compared.
 #[test]
-fn namespaces_of_a_single_variant_are_listed() {
+fn reports_unmatched_namespaces() {
     let second = indoc! {r#"
         [namespace.log]
         keys.count = 5
         replicas = ["IAD"]
         replication.quorum = { r = 1, w = 1 }
     "#};
-    let folder = Folder::with_small().file("two.toml", with(second));
-    let ran = folder.edgelag("run small.toml two.toml").run().exits(0);
+    let dir = TestDir::with_small().file("two.toml", small_with(second));
+    let output = dir.edgelag("run small.toml two.toml").run().exits(0);
     assert_text(
-        ran.stderr(),
+        output.stderr(),
         str![[r#"
 note: not compared, because the other variant has no namespace of that name: `log` of `two`
 
 "#]],
     );
 
-    let rows = comparison(&folder, "results/small-vs-two");
+    let rows = read_comparison(&dir, "results/small-vs-two");
     assert!(rows.iter().all(|row| row["namespace"] == "kv"));
 }
 
 /// `run` and `check` accept variants too.
 #[test]
-fn variants_are_cases_of_a_run() {
-    let folder = Folder::empty().file("q.toml", with(QUORUMS));
-    folder.edgelag("run q.toml").run().exits(0).says_nothing();
-    let files = folder.names("results/q");
+fn run_and_check_treat_variants_as_cases() {
+    let dir = TestDir::empty().file("q.toml", small_with(QUORUMS));
+    dir.edgelag("run q.toml").run().exits(0).no_stderr();
+    let files = dir.file_names("results/q");
     assert!(files.contains(&"comparison.csv".to_owned()));
 
-    let checked = folder
+    let stdout = dir
         .edgelag("check q.toml")
         .run()
         .exits(0)
-        .says_nothing()
+        .no_stderr()
         .stdout();
-    assert!(checked.contains("2 cases"), "{checked}");
-    assert!(checked.ends_with("  weak\n  strict\n"), "{checked}");
+    assert!(stdout.contains("2 cases"), "{stdout}");
+    assert!(stdout.ends_with("  weak\n  strict\n"), "{stdout}");
 
     // A setting may apply to a single variant.
-    folder
-        .edgelag(
-            "run q.toml -o out --set \
+    dir.edgelag(
+        "run q.toml -o out --set \
              variant.weak.\"namespace.kv.replication\"={quorum={r=2,w=2}}",
-        )
-        .run()
-        .exits(0);
-    let rows = comparison(&folder, "out");
+    )
+    .run()
+    .exits(0);
+    let rows = read_comparison(&dir, "out");
     assert!(rows.iter().all(|row| row["verdict"] == "identical"));
 }
 
 /// The library gives the same result without files.
 #[test]
-fn the_library_compares_scenarios_without_files() {
+fn library_compares_in_memory_scenarios() {
     let no_files = |_: &str| Err("there are no files here".to_owned());
     let text = |name| scenario::SourceText {
         name,
@@ -591,10 +592,10 @@ fn the_library_compares_scenarios_without_files() {
         files: &no_files,
     };
     let scenario =
-        scenario::load_side_by_side(&[text("a"), text("b"), text("c")], &[], Workloads::Any)
+        scenario::load_side_by_side(&[text("a"), text("b"), text("c")], &[], WorkloadPolicy::Any)
             .unwrap();
-    let outcomes = outcomes(&scenario);
-    let comparison = experiment::compare(&outcomes, &experiment::summarize(&outcomes));
+    let case_trials = run_cases(&scenario);
+    let comparison = experiment::compare(&case_trials, &experiment::summarize(&case_trials));
 
     assert!(
         comparison
@@ -607,9 +608,9 @@ fn the_library_compares_scenarios_without_files() {
 
 /// `--set` has the last word, also over the edits of variants.
 #[test]
-fn settings_override_variants() {
+fn overrides_take_precedence_over_variants() {
     let ttl = "namespace.kv.cache.edge.ttl";
-    let text = with(&formatdoc! {"
+    let text = small_with(&formatdoc! {"
         [variant.a]
         {ttl} = '1s'
         [variant.b]
@@ -625,14 +626,14 @@ fn settings_override_variants() {
 }
 
 #[test]
-fn a_file_with_a_sweep_can_be_compared_with_another() {
+fn compares_swept_file_with_plain_file() {
     let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
-    let folder = Folder::with_small().file("swept.toml", with(sweep));
+    let dir = TestDir::with_small().file("swept.toml", small_with(sweep));
 
-    let ran = folder.edgelag("run small.toml swept.toml -o out").run();
-    ran.exits(0);
+    let output = dir.edgelag("run small.toml swept.toml -o out").run();
+    output.exits(0);
     assert_eq!(
-        texts_at(&folder.json("out/run.json")["cases"], "case"),
+        string_fields(&dir.json("out/run.json")["cases"], "case"),
         ["small", "swept ttl=1s", "swept ttl=2s"]
     );
 }

@@ -4,12 +4,12 @@ use indoc::{formatdoc, indoc};
 use snapbox::str;
 
 use edgelag_model::price::price_lists;
-use edgelag_test_support::fixtures::cost::{LISTED, in_step};
+use edgelag_test_support::fixtures::cost::{LISTED, fixed_rate_workload};
 use edgelag_test_support::repository::has_extension;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// Comparisons include costs, and names are escaped.
 #[test]
@@ -22,7 +22,7 @@ fn costs_are_reported_and_compared() {
             price.base_per_month = 1"},
     );
 
-    let text = in_step(&priced)
+    let text = fixed_rate_workload(&priced)
         .replace("'listed'", "'<script>alert(1)</script>'")
         .replace(
             "[namespace.listed]",
@@ -33,55 +33,55 @@ fn costs_are_reported_and_compared() {
         [variant.longer.namespace.'<script>alert(1)</script>'.cache.edge]
         ttl = '5min'
     "};
-    let folder = Folder::empty().file("s.toml", text);
-    let told = folder
+    let dir = TestDir::empty().file("s.toml", text);
+    let stdout = dir
         .edgelag("run s.toml -o out -v")
         .run()
         .exits(0)
-        .sentences();
+        .unwrapped_stdout();
 
     assert!(
-        told.contains("=as it is") && told.contains("$25,100"),
-        "{told}"
+        stdout.contains("=as it is") && stdout.contains("$25,100"),
+        "{stdout}"
     );
-    let rows = folder.text("out/comparison.csv");
+    let rows = dir.text("out/comparison.csv");
     let row = rows
         .lines()
         .find(|row| row.contains(",*,*,cost,per_month,USD,"))
         .expect("it is compared");
     assert!(row.ends_with(",b lower,*"), "{row}");
 
-    for chart in folder
-        .names("out")
+    for chart in dir
+        .file_names("out")
         .iter()
         .filter(|name| has_extension(name, "svg"))
     {
-        assert!(!folder.text(&format!("out/{chart}")).contains("<script"));
+        assert!(!dir.text(&format!("out/{chart}")).contains("<script"));
     }
-    assert!(!folder.text("out/report.html").contains("<script>alert"));
+    assert!(!dir.text("out/report.html").contains("<script>alert"));
 }
 
 #[test]
-fn each_is_listed_and_shown_with_its_source() {
-    let folder = Folder::empty();
-    let listed = folder.edgelag("list prices").run().exits(0).stdout();
+fn lists_every_price_list_with_source() {
+    let dir = TestDir::empty();
+    let listing = dir.edgelag("list prices").run().exits(0).stdout();
     for (name, list) in price_lists() {
-        assert!(listed.contains(name.as_str()), "{name}: {listed}");
-        assert!(listed.contains(&list.about), "{name}: {listed}");
+        assert!(listing.contains(name.as_str()), "{name}: {listing}");
+        assert!(listing.contains(&list.about), "{name}: {listing}");
 
-        let shown = folder
+        let details = dir
             .edgelag(&format!("list prices {name}"))
             .run()
             .exits(0)
             .stdout();
-        assert!(shown.contains(&list.source), "{name}: {shown}");
-        assert!(shown.contains(&list.date), "{name}: {shown}");
+        assert!(details.contains(&list.source), "{name}: {details}");
+        assert!(details.contains(&list.date), "{name}: {details}");
     }
 }
 
 #[test]
-fn a_misspelt_list_gets_a_suggestion() {
-    let error = Folder::empty()
+fn misspelled_price_list_gets_suggestion() {
+    let error = TestDir::empty()
         .edgelag("list prices worker-kv-paid")
         .run()
         .exits(2)
@@ -97,14 +97,14 @@ error: unknown price list `worker-kv-paid`
 }
 
 /// The error messages for prices in the namespace of the small scenario.
-fn errors(price: &str) -> String {
+fn price_errors(price: &str) -> String {
     let priced = SMALL.replace("cache.edge", &format!("price = {{ {price} }}\ncache.edge"));
-    let folder = Folder::empty().file("s.toml", priced);
-    folder.edgelag("check s.toml").run().exits(2).stderr()
+    let dir = TestDir::empty().file("s.toml", priced);
+    dir.edgelag("check s.toml").run().exits(2).stderr()
 }
 
 #[test]
-fn invalid_prices_are_reported_with_their_position() {
+fn price_errors_include_position() {
     let mut messages = Transcript::default();
     for price in [
         "list = 'workers-kv-payd'",
@@ -119,7 +119,7 @@ fn invalid_prices_are_reported_with_their_position() {
         "egress = { each_gb = 1, each_region = true }",
         "storage = { each_gb = 1, each_location = true }",
     ] {
-        messages.add(format!("price = {{ {price} }}"), errors(price));
+        messages.add(format!("price = {{ {price} }}"), price_errors(price));
     }
 
     messages.assert_eq(stored(

@@ -15,28 +15,24 @@ use snapbox::{IntoData, str};
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like, stored};
 
-use crate::edgelag::{Folder, Ran};
+use crate::edgelag::{CommandOutput, TestDir};
 
 /// The output of `edgelag check s.toml` for an invalid scenario.
 #[track_caller]
-fn refused(text: impl AsRef<[u8]>) -> Ran {
-    let folder = Folder::empty().file("s.toml", text);
-    folder
-        .edgelag("check s.toml")
-        .run()
-        .exits(2)
-        .prints_nothing()
+fn check_invalid(text: impl AsRef<[u8]>) -> CommandOutput {
+    let dir = TestDir::empty().file("s.toml", text);
+    dir.edgelag("check s.toml").run().exits(2).no_stdout()
 }
 
 /// Asserts the whole message for an invalid scenario.
 #[track_caller]
-fn says(text: &str, expected: impl IntoData) {
-    refused(text).stderr_eq(expected);
+fn assert_error(text: &str, expected: impl IntoData) {
+    check_invalid(text).stderr_eq(expected);
 }
 
 /// The small scenario with text replacements.
 #[track_caller]
-fn small(replacements: &[(&str, &str)]) -> String {
+fn edit_small(replacements: &[(&str, &str)]) -> String {
     let mut text = SMALL.to_owned();
     for (from, to) in replacements {
         assert!(text.contains(from), "{from} is not in the small scenario");
@@ -46,9 +42,9 @@ fn small(replacements: &[(&str, &str)]) -> String {
 }
 
 #[test]
-fn a_mistyped_key() {
-    says(
-        &small(&[("duration", "duraton")]),
+fn misspelled_key() {
+    assert_error(
+        &edit_small(&[("duration", "duraton")]),
         str![[r#"
 error: unknown key `duraton`
  --> s.toml:4:1
@@ -63,9 +59,9 @@ error: unknown key `duraton`
 }
 
 #[test]
-fn a_missing_unit() {
-    says(
-        &small(&[(r#"ttl = "2s""#, "ttl = 2")]),
+fn missing_unit() {
+    assert_error(
+        &edit_small(&[(r#"ttl = "2s""#, "ttl = 2")]),
         str![[r#"
 error: `2` has no unit
   --> s.toml:13:22
@@ -81,8 +77,8 @@ error: `2` has no unit
 
 #[test]
 fn more_acknowledgments_than_replicas() {
-    says(
-        &small(&[("w = 2", "w = 4")]),
+    assert_error(
+        &edit_small(&[("w = 2", "w = 4")]),
         str![[r#"
 error: `w` is 4; it must be from 1 to n, the number of replicas (3)
   --> s.toml:12:35
@@ -95,9 +91,9 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
 }
 
 #[test]
-fn an_unknown_location() {
-    says(
-        &small(&[("\"SIN\"]\n[network]", "\"SNI\"]\n[network]")]),
+fn unknown_location() {
+    assert_error(
+        &edit_small(&[("\"SIN\"]\n[network]", "\"SNI\"]\n[network]")]),
         str![[r#"
 error: unknown location `SNI`
  --> s.toml:6:17
@@ -109,8 +105,8 @@ error: unknown location `SNI`
 
 "#]],
     );
-    says(
-        &small(&[(r#"at = "edges""#, r#"at = "Mordor-upon-Sea""#)]),
+    assert_error(
+        &edit_small(&[(r#"at = "edges""#, r#"at = "Mordor-upon-Sea""#)]),
         str![[r#"
 error: unknown location `Mordor-upon-Sea`
   --> s.toml:15:6
@@ -122,8 +118,8 @@ error: unknown location `Mordor-upon-Sea`
 
 "#]],
     );
-    says(
-        &small(&[(r#"at = "edges""#, r#"at = "San Jose""#)]),
+    assert_error(
+        &edit_small(&[(r#"at = "edges""#, r#"at = "San Jose""#)]),
         str![[r#"
 error: several locations are called `San Jose`
   --> s.toml:15:6
@@ -138,8 +134,8 @@ error: several locations are called `San Jose`
 }
 
 #[test]
-fn an_empty_file() {
-    says(
+fn empty_file() {
+    assert_error(
         "",
         str![[r#"
 error: the scenario is empty
@@ -153,8 +149,8 @@ error: the scenario is empty
 #[test]
 fn invalid_isolated_writes() {
     let count = "visibility.isolated_writes = 10_000_000_001";
-    says(
-        &small(&[
+    assert_error(
+        &edit_small(&[
             (
                 "w = 2 }",
                 &format!("w = 2, writes_to = \"random\" }}\n{count}"),
@@ -198,19 +194,19 @@ error: isolated writes need clients that write, but no client writes to this nam
     );
 
     // Zero isolated writes are always valid.
-    let none = small(&[("w = 2 }", "w = 2 }\nvisibility.isolated_writes = 0")]);
-    Folder::empty()
+    let none = edit_small(&[("w = 2 }", "w = 2 }\nvisibility.isolated_writes = 0")]);
+    TestDir::empty()
         .file("s.toml", none)
         .edgelag("check s.toml")
         .run()
         .exits(0)
-        .says_nothing();
+        .no_stderr();
 }
 
 #[test]
 fn syntax_errors_are_reported_together() {
-    says(
-        &small(&[
+    assert_error(
+        &edit_small(&[
             ("seed = 7", r#"seed = "x""#),
             (r#"duration = "22s""#, r#"duration = "22""#),
             ("quorum", "quorm"),
@@ -263,8 +259,8 @@ error: `20` has no unit
 /// Errors that are found after parsing are also reported together.
 #[test]
 fn semantic_errors_are_reported_together() {
-    says(
-        &small(&[
+    assert_error(
+        &edit_small(&[
             (r#"warmup = "2s""#, r#"warmup = "30s""#),
             ("\"IAD\"", "\"IDA\""),
             (r#"at = "edges""#, r#"at = "edgs""#),
@@ -308,19 +304,15 @@ error: unknown namespace `kw`
 }
 
 #[test]
-fn errors_in_an_extended_file_show_that_file() {
-    let base = small(&[(r#"ttl = "2s""#, "ttl = 2")]);
-    let folder = Folder::empty()
+fn error_points_into_extended_file() {
+    let base = edit_small(&[(r#"ttl = "2s""#, "ttl = 2")]);
+    let dir = TestDir::empty()
         .file("base.toml", base)
         .file("s.toml", "extends = \"base.toml\"\nseed = 1\n");
-    let ran = folder
-        .edgelag("check s.toml")
-        .run()
-        .exits(2)
-        .prints_nothing();
+    let output = dir.edgelag("check s.toml").run().exits(2).no_stdout();
 
     assert_text(
-        ran.stderr(),
+        output.stderr(),
         str![[r#"
 error: `2` has no unit
   --> base.toml:13:22
@@ -335,8 +327,8 @@ error: `2` has no unit
 }
 
 #[test]
-fn errors_in_overrides_of_a_preset_show_the_override() {
-    says(
+fn error_points_at_preset_override() {
+    assert_error(
         "extends = \"cards/workers-kv.toml\"\nnamespace.kv.cache.edge.tll = \"5s\"\n",
         str![[r#"
 error: unknown key `tll`
@@ -352,15 +344,15 @@ error: unknown key `tll`
 }
 
 #[test]
-fn errors_in_a_setting_show_the_setting() {
-    let folder = Folder::with_small();
-    let ran = folder
+fn error_points_at_set_flag() {
+    let dir = TestDir::with_small();
+    let output = dir
         .edgelag("check small.toml")
         .set("namespace.kv.cache.egde.ttl=5s")
         .run()
         .exits(2);
     assert_text(
-        ran.stderr(),
+        output.stderr(),
         str![[r#"
 error: unknown key `egde`
  --> --set:1:20
@@ -375,8 +367,8 @@ error: unknown key `egde`
 }
 
 #[test]
-fn an_invalid_point_of_a_sweep() {
-    says(
+fn invalid_sweep_point() {
+    assert_error(
         &format!("{SMALL}[sweep]\n\"namespace.kv.replication.quorum.w\" = [1, 4]\n"),
         str![[r#"
 error: `w` is 4; it must be from 1 to n, the number of replicas (3)
@@ -393,7 +385,7 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
 
 #[test]
 fn malformed_settings() {
-    let folder = Folder::with_small();
+    let dir = TestDir::with_small();
 
     let mut messages = Transcript::default();
     for assignment in [
@@ -413,12 +405,11 @@ fn malformed_settings() {
         "sweep={seed=[1,2,1]}",
         r#"sweep={"nothing.here"=[1,2]}"#,
     ] {
-        folder
-            .edgelag("check small.toml")
+        dir.edgelag("check small.toml")
             .set(assignment)
             .run()
             .exits(2)
-            .prints_nothing()
+            .no_stdout()
             .add_stderr_to(&mut messages, assignment);
     }
 
@@ -426,8 +417,7 @@ fn malformed_settings() {
 
     // Valid paths are much shorter.
     let deep = format!("{}b=1", "a.".repeat(10_000));
-    folder
-        .edgelag("check small.toml")
+    dir.edgelag("check small.toml")
         .set(&deep)
         .run()
         .exits(2)
@@ -442,9 +432,9 @@ error: a path can have at most 40 keys
 }
 
 #[test]
-fn more_memory_than_is_allowed() {
-    let folder = Folder::with_small();
-    let run = folder
+fn memory_limit_exceeded() {
+    let dir = TestDir::with_small();
+    let run = dir
         .edgelag("run small.toml -o out")
         .set("limits.memory=1MiB")
         .set("namespace.kv.keys.count=1000000")
@@ -466,38 +456,37 @@ interrupted[..]
 
 /// A reader who gets only the results must see the warnings, too.
 #[test]
-fn results_contain_the_warnings() {
-    let folder = Folder::empty().file("s.toml", SMALL);
-    let ran = |more: &str| {
-        folder
-            .edgelag(&format!("run s.toml --trials 1 {more}"))
+fn results_include_warnings() {
+    let dir = TestDir::empty().file("s.toml", SMALL);
+    let run_with = |extra_args: &str| {
+        dir.edgelag(&format!("run s.toml --trials 1 {extra_args}"))
             .run()
             .exits(0)
     };
-    let words = "one trial gives no confidence intervals";
+    let warning = "one trial gives no confidence intervals";
     assert!(
-        ran("--format markdown")
+        run_with("--format markdown")
             .stdout()
-            .contains(&format!("- **Note:** {words}"))
+            .contains(&format!("- **Note:** {warning}"))
     );
 
-    let document = ran("--format json").json();
-    assert!(document["notes"][0].as_str().unwrap().contains(words));
-    assert!(folder.text("results/s/run.json").contains(words));
+    let document = run_with("--format json").json();
+    assert!(document["notes"][0].as_str().unwrap().contains(warning));
+    assert!(dir.text("results/s/run.json").contains(warning));
 
-    let page = crate::report::page::words(&folder.text("results/s/report.html"));
+    let page = crate::report::page::plain_text(&dir.text("results/s/report.html"));
     assert!(
         page.contains("One trial gives no confidence intervals"),
         "{page}"
     );
 
-    folder.edgelag("run s.toml").run().exits(0);
-    let manifest = folder.json("results/s/run.json");
+    dir.edgelag("run s.toml").run().exits(0);
+    let manifest = dir.json("results/s/run.json");
     assert!(manifest.get("warnings").is_none());
 }
 
 #[test]
-fn warnings_point_at_what_the_user_wrote() {
+fn warnings_point_at_user_input() {
     let scenario = "\
 [namespace.prefs]
 system = 'workers-kv'
@@ -520,7 +509,7 @@ at = 'IAD'
 namespace = 'prefs'
 reads = '1/s'
 ";
-    Folder::empty()
+    TestDir::empty()
         .file("s.toml", scenario)
         .edgelag("check s.toml --trials 1")
         .run()

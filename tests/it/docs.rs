@@ -10,14 +10,14 @@ use edgelag_test_support::repository::root;
 /// All Markdown pages for readers.
 fn pages() -> Vec<PathBuf> {
     let mut pages = ["README.md", "ARCHITECTURE.md", "results/README.md"]
-        .map(|it| root().join(it))
+        .map(|name| root().join(name))
         .to_vec();
-    let mut folders = vec![root().join("docs/src")];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).unwrap() {
+    let mut pending_dirs = vec![root().join("docs/src")];
+    while let Some(dir) = pending_dirs.pop() {
+        for entry in fs::read_dir(dir).unwrap() {
             let path = entry.unwrap().path();
             if path.is_dir() {
-                folders.push(path);
+                pending_dirs.push(path);
             } else if path.extension().is_some_and(|extension| extension == "md") {
                 pages.push(path);
             }
@@ -29,12 +29,12 @@ fn pages() -> Vec<PathBuf> {
 
 /// The text without fenced code blocks.
 fn prose(text: &str) -> String {
-    let mut is_code = false;
+    let mut in_code_block = false;
     let mut lines = Vec::new();
     for line in text.lines() {
         if line.trim_start().starts_with("```") {
-            is_code = !is_code;
-        } else if !is_code {
+            in_code_block = !in_code_block;
+        } else if !in_code_block {
             lines.push(line);
         }
     }
@@ -69,7 +69,7 @@ fn anchors(text: &str) -> BTreeSet<String> {
 }
 
 /// Whether the file of a relative link exists, and has its anchor.
-fn leads_somewhere(page: &Path, link: &str) -> bool {
+fn link_resolves(page: &Path, link: &str) -> bool {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let target = match file {
         "" => page.to_owned(),
@@ -82,7 +82,7 @@ fn leads_somewhere(page: &Path, link: &str) -> bool {
 }
 
 #[test]
-fn every_link_leads_somewhere() {
+fn relative_links_resolve() {
     let mut broken = Vec::new();
     let mut count = 0;
     for page in pages() {
@@ -92,7 +92,7 @@ fn every_link_leads_somewhere() {
                 continue;
             }
             count += 1;
-            if !leads_somewhere(&page, &link) {
+            if !link_resolves(&page, &link) {
                 let name = page.strip_prefix(root()).unwrap().display();
                 broken.push(format!("{name}: {link}"));
             }
@@ -104,26 +104,23 @@ fn every_link_leads_somewhere() {
 }
 
 #[test]
-fn the_guide_lists_every_page() {
-    let folder = root().join("docs/src");
-    let summary = fs::read_to_string(folder.join("SUMMARY.md")).unwrap();
-    let listed: BTreeSet<PathBuf> = links(&summary)
-        .iter()
-        .map(|link| folder.join(link))
-        .collect();
+fn guide_lists_every_page() {
+    let dir = root().join("docs/src");
+    let summary = fs::read_to_string(dir.join("SUMMARY.md")).unwrap();
+    let listed: BTreeSet<PathBuf> = links(&summary).iter().map(|link| dir.join(link)).collect();
     let pages = pages()
         .into_iter()
-        .filter(|page| page.starts_with(&folder) && !page.ends_with("SUMMARY.md"));
+        .filter(|page| page.starts_with(&dir) && !page.ends_with("SUMMARY.md"));
     let unlisted: Vec<PathBuf> = pages.filter(|page| !listed.contains(page)).collect();
     assert!(unlisted.is_empty(), "{unlisted:?}");
 }
 
 /// Files and folders that ARCHITECTURE.md names, relative to the folders that it describes.
 #[test]
-fn architecture_names_existing_files() {
+fn architecture_paths_exist() {
     let text = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
     let prose = prose(&text);
-    let named = prose.split('`').skip(1).step_by(2).filter(|name| {
+    let paths = prose.split('`').skip(1).step_by(2).filter(|name| {
         let is_plain = name
             .chars()
             .all(|c| c.is_ascii_lowercase() || "._/-".contains(c));
@@ -133,7 +130,7 @@ fn architecture_names_existing_files() {
 
     let mut missing = Vec::new();
     let mut count = 0;
-    for name in named {
+    for name in paths {
         count += 1;
         if !bases.iter().any(|base| base.join(name).exists()) {
             missing.push(name);
@@ -146,7 +143,7 @@ fn architecture_names_existing_files() {
 
 /// The guide names the tests that support its claims. These must stay where it says.
 #[test]
-fn pages_name_existing_tests() {
+fn cited_tests_exist() {
     let mut missing = Vec::new();
     let mut count = 0;
     for page in pages() {
@@ -168,7 +165,7 @@ fn pages_name_existing_tests() {
 
 /// A number in a sentence would go out of date unnoticed. Those in blocks are generated.
 #[test]
-fn the_sentences_of_the_readme_have_no_results() {
+fn readme_prose_has_no_results() {
     let text = fs::read_to_string(root().join("README.md")).unwrap();
     let prose = prose(&text);
 

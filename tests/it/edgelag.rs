@@ -21,21 +21,21 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like};
 /// The default limit of [`Edgelag::cpu_limit`]. The longest command of a test takes half a minute.
 const CPU_SECONDS: u32 = 600;
 /// Commands that wait for something use no CPU time. They are killed after this time.
-const HANGS: Duration = Duration::from_mins(20);
+const HANG_TIMEOUT: Duration = Duration::from_mins(20);
 
 /// The cells of a row of a CSV file, by the names of their columns.
 pub(crate) type TableRow = BTreeMap<String, String>;
 
 /// A temporary folder, removed at the end of the test. `EDGELAG_KEEP=1` keeps it for inspection.
 #[derive(Debug)]
-pub(crate) struct Folder {
+pub(crate) struct TestDir {
     directory: TempDir,
 }
 
-impl Folder {
+impl TestDir {
     /// An empty folder.
     #[expect(clippy::disallowed_methods, reason = "the user decides")]
-    pub(crate) fn empty() -> Folder {
+    pub(crate) fn empty() -> TestDir {
         // Every test creates a folder before it starts a process.
         static SIGNALS: Once = Once::new();
         SIGNALS.call_once(keep_children_from_ignoring_signals);
@@ -45,42 +45,42 @@ impl Folder {
             .disable_cleanup(std::env::var_os("EDGELAG_KEEP").is_some())
             .tempdir()
             .expect("the temporary folder can be written");
-        Folder { directory }
+        TestDir { directory }
     }
 
     /// A folder with `small.toml`.
-    pub(crate) fn with_small() -> Folder {
-        Folder::empty().file("small.toml", SMALL)
+    pub(crate) fn with_small() -> TestDir {
+        TestDir::empty().file("small.toml", SMALL)
     }
 
     /// Adds a file, and the workloads of the cards if it refers to one.
-    pub(crate) fn file(self, name: &str, text: impl AsRef<[u8]>) -> Folder {
-        fs::write(self.at(name), &text).expect("the temporary folder can be written");
+    pub(crate) fn file(self, name: &str, text: impl AsRef<[u8]>) -> TestDir {
+        fs::write(self.join(name), &text).expect("the temporary folder can be written");
 
-        let names_cards = format!("{}/", cards::FOLDER_NAME);
-        if String::from_utf8_lossy(text.as_ref()).contains(&names_cards) {
+        let cards_prefix = format!("{}/", cards::DIR_NAME);
+        if String::from_utf8_lossy(text.as_ref()).contains(&cards_prefix) {
             return self.with_cards();
         }
         self
     }
 
     /// Makes the workloads of the preset cards available as `cards/NAME.toml`.
-    pub(crate) fn with_cards(self) -> Folder {
-        let link = self.at(cards::FOLDER_NAME);
+    pub(crate) fn with_cards(self) -> TestDir {
+        let link = self.join(cards::DIR_NAME);
         if !link.exists() {
-            std::os::unix::fs::symlink(cards::folder(), link).expect("links can be created");
+            std::os::unix::fs::symlink(cards::directory(), link).expect("links can be created");
         }
         self
     }
 
     /// Adds a named pipe.
     pub(crate) fn make_pipe(&self, name: &str) {
-        let status = Command::new("mkfifo").arg(self.at(name)).status();
+        let status = Command::new("mkfifo").arg(self.join(name)).status();
         assert!(status.expect("mkfifo is there").success());
     }
 
     /// The path of a file in the folder.
-    pub(crate) fn at(&self, name: &str) -> PathBuf {
+    pub(crate) fn join(&self, name: &str) -> PathBuf {
         self.directory.path().join(name)
     }
 
@@ -107,13 +107,14 @@ impl Folder {
     /// The bytes of a file in the folder.
     #[track_caller]
     pub(crate) fn bytes(&self, name: &str) -> Vec<u8> {
-        fs::read(self.at(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+        fs::read(self.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
     }
 
     /// The sorted names in a subfolder, including hidden ones.
     #[track_caller]
-    pub(crate) fn names(&self, name: &str) -> Vec<String> {
-        let entries = fs::read_dir(self.at(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
+    pub(crate) fn file_names(&self, name: &str) -> Vec<String> {
+        let entries =
+            fs::read_dir(self.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         let mut names: Vec<String> = entries
             .map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned())
             .collect();
@@ -124,7 +125,7 @@ impl Folder {
     /// Names and bytes of all files of a results folder.
     #[track_caller]
     pub(crate) fn results(&self, name: &str) -> Vec<(String, Vec<u8>)> {
-        self.names(name)
+        self.file_names(name)
             .into_iter()
             .map(|file| (file.clone(), self.bytes(&format!("{name}/{file}"))))
             .collect()
@@ -133,9 +134,9 @@ impl Folder {
     /// The command in this folder with arguments separated by blanks.
     pub(crate) fn edgelag(&self, args: &str) -> Edgelag {
         let mut command = Command::new("sh");
-        let limited = r#"ulimit -t "$CPU_SECONDS"; exec "$0" "$@""#;
+        let script = r#"ulimit -t "$CPU_SECONDS"; exec "$0" "$@""#;
         command
-            .args(["-c", limited, env!("CARGO_BIN_EXE_edgelag")])
+            .args(["-c", script, env!("CARGO_BIN_EXE_edgelag")])
             .args(args.split_whitespace());
         command.current_dir(&self.directory);
 
@@ -174,8 +175,8 @@ impl Edgelag {
     }
 
     /// Sets the working folder.
-    pub(crate) fn within(mut self, folder: &std::path::Path) -> Edgelag {
-        self.command.current_dir(folder);
+    pub(crate) fn current_dir(mut self, dir: &std::path::Path) -> Edgelag {
+        self.command.current_dir(dir);
         self
     }
 
@@ -211,7 +212,7 @@ impl Edgelag {
     }
 
     /// Starts the command.
-    pub(crate) fn start(mut self) -> Child {
+    pub(crate) fn spawn(mut self) -> Child {
         let mut child = self.command.spawn().expect("the command was built");
         if let Some(mut input) = child.stdin.take() {
             // The command may end before it reads its input.
@@ -221,30 +222,30 @@ impl Edgelag {
     }
 
     /// Runs the command until it ends.
-    pub(crate) fn run(self) -> Ran {
-        Ran::new(self.start())
+    pub(crate) fn run(self) -> CommandOutput {
+        CommandOutput::new(self.spawn())
     }
 }
 
 /// The result of a command.
 #[derive(Debug)]
-pub(crate) struct Ran {
+pub(crate) struct CommandOutput {
     output: Output,
 }
 
-impl Ran {
+impl CommandOutput {
     /// Waits until a command ends.
-    pub(crate) fn new(child: Child) -> Ran {
-        let id = child.id();
-        let (running, end) = mpsc::channel::<()>();
+    pub(crate) fn new(child: Child) -> CommandOutput {
+        let pid = child.id();
+        let (done_tx, done_rx) = mpsc::channel::<()>();
         std::thread::spawn(move || {
-            if end.recv_timeout(HANGS) == Err(RecvTimeoutError::Timeout) {
-                signal(id, "-KILL");
+            if done_rx.recv_timeout(HANG_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
+                signal(pid, "-KILL");
             }
         });
         let output = child.wait_with_output().expect("it was started");
-        drop(running);
-        Ran { output }
+        drop(done_tx);
+        CommandOutput { output }
     }
 
     /// Standard output.
@@ -259,7 +260,7 @@ impl Ran {
     }
 
     /// Standard output with each sentence on one line: further lines of a sentence are indented.
-    pub(crate) fn sentences(&self) -> String {
+    pub(crate) fn unwrapped_stdout(&self) -> String {
         self.stdout().replace("\n  ", " ")
     }
 
@@ -279,7 +280,7 @@ impl Ran {
 
     /// Asserts the exit code and prints all output if it differs.
     #[track_caller]
-    pub(crate) fn exits(self, code: i32) -> Ran {
+    pub(crate) fn exits(self, code: i32) -> CommandOutput {
         assert_eq!(
             self.code(),
             code,
@@ -292,41 +293,45 @@ impl Ran {
 
     /// Asserts that all of standard output is the snapshot.
     #[track_caller]
-    pub(crate) fn stdout_eq(self, expected: impl IntoData) -> Ran {
+    pub(crate) fn stdout_eq(self, expected: impl IntoData) -> CommandOutput {
         assert_text(self.stdout(), expected);
         self
     }
 
     /// Asserts that all of standard error is the snapshot.
     #[track_caller]
-    pub(crate) fn stderr_eq(self, expected: impl IntoData) -> Ran {
+    pub(crate) fn stderr_eq(self, expected: impl IntoData) -> CommandOutput {
         assert_text(self.stderr(), expected);
         self
     }
 
-    /// As [`Ran::stderr_eq`], with the wildcards of [`assert_text_like`].
+    /// As [`CommandOutput::stderr_eq`], with the wildcards of [`assert_text_like`].
     #[track_caller]
-    pub(crate) fn stderr_like(self, expected: impl IntoData) -> Ran {
+    pub(crate) fn stderr_like(self, expected: impl IntoData) -> CommandOutput {
         assert_text_like(self.stderr(), expected);
         self
     }
 
     /// Adds standard error to the snapshot of a table of cases.
-    pub(crate) fn add_stderr_to(self, messages: &mut Transcript, heading: impl Display) -> Ran {
+    pub(crate) fn add_stderr_to(
+        self,
+        messages: &mut Transcript,
+        heading: impl Display,
+    ) -> CommandOutput {
         messages.add(heading, self.stderr());
         self
     }
 
     /// Asserts that standard output is empty.
     #[track_caller]
-    pub(crate) fn prints_nothing(self) -> Ran {
+    pub(crate) fn no_stdout(self) -> CommandOutput {
         assert_eq!(self.stdout(), "");
         self
     }
 
     /// Asserts that standard error is empty.
     #[track_caller]
-    pub(crate) fn says_nothing(self) -> Ran {
+    pub(crate) fn no_stderr(self) -> CommandOutput {
         assert_eq!(self.stderr(), "");
         self
     }
@@ -355,10 +360,10 @@ fn keep_children_from_ignoring_signals() {
     }
 }
 
-pub(crate) fn signal(process: u32, signal: &str) {
+pub(crate) fn signal(pid: u32, signal: &str) {
     let status = Command::new("kill")
         .arg(signal)
-        .arg(process.to_string())
+        .arg(pid.to_string())
         .status();
     assert!(
         status
@@ -370,30 +375,34 @@ pub(crate) fn signal(process: u32, signal: &str) {
 /// Interrupts a command by a signal. If it was too early for this message, tries again and waits
 /// twice as long.
 #[track_caller]
-pub(crate) fn interrupted(command: impl Fn() -> Edgelag, by: &str, message: &str) -> Ran {
-    let mut wait = Duration::from_millis(200);
+pub(crate) fn run_and_interrupt(
+    command: impl Fn() -> Edgelag,
+    signal_flag: &str,
+    message: &str,
+) -> CommandOutput {
+    let mut delay = Duration::from_millis(200);
     loop {
-        let child = command().start();
-        std::thread::sleep(wait);
-        signal(child.id(), by);
-        let ran = Ran::new(child);
-        let was_early = matches!(ran.code(), 130 | 143) && !ran.stderr().contains(message);
-        if !was_early || wait > Duration::from_mins(1) {
-            assert!(ran.stderr().contains(message), "{}", ran.stderr());
-            return ran;
+        let child = command().spawn();
+        std::thread::sleep(delay);
+        signal(child.id(), signal_flag);
+        let output = CommandOutput::new(child);
+        let was_early = matches!(output.code(), 130 | 143) && !output.stderr().contains(message);
+        if !was_early || delay > Duration::from_mins(1) {
+            assert!(output.stderr().contains(message), "{}", output.stderr());
+            return output;
         }
-        wait *= 2;
+        delay *= 2;
     }
 }
 
 /// Waits until a condition is true. The limit of five minutes only prevents that a test never ends.
 #[track_caller]
-pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
+pub(crate) fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
     for _ in 0..60_000 {
-        if holds() {
+        if condition() {
             return;
         }
         std::thread::sleep(Duration::from_millis(5));
     }
-    panic!("{what} did not come");
+    panic!("{description} did not come");
 }

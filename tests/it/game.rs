@@ -5,23 +5,22 @@ mod stored;
 
 use snapbox::str;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 #[test]
-fn a_file_links_to_the_playground_that_it_is_given() {
-    let folder = Folder::empty();
-    folder
-        .edgelag("play -o catch.html --playground more/</script>.html")
+fn exported_game_links_to_given_playground() {
+    let dir = TestDir::empty();
+    dir.edgelag("play -o catch.html --playground more/</script>.html")
         .run()
         .exits(0);
 
-    let page = folder.text("catch.html");
+    let page = dir.text("catch.html");
     assert!(page.contains(r#""playground":"more/\u003c/script>.html""#));
 }
 
 #[test]
-fn the_playground_as_a_file_needs_an_engine() {
-    Folder::empty()
+fn playground_export_requires_engine() {
+    TestDir::empty()
         .edgelag("play preset:etcd -o other.html")
         .run()
         .exits(2)

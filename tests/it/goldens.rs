@@ -15,16 +15,15 @@ use sha2::{Digest, Sha256};
 use edgelag_test_support::pictures;
 use edgelag_test_support::repository::{assert_generated, root};
 
-use crate::edgelag::{Folder, Ran};
-use crate::summaries::{assert_one_summary, stored_summary};
+use crate::edgelag::{CommandOutput, TestDir};
+use crate::summaries::{assert_summaries_match, stored_summary};
 
 /// Runs a scenario of `scenarios/`, and writes its results to `out` in the folder.
 #[track_caller]
-fn run(scenario: &str, options: &str, folder: &Folder) -> Ran {
-    folder
-        .edgelag(&format!("run scenarios/{scenario}.toml {options} --out"))
-        .arg(folder.at("out"))
-        .within(root())
+fn run(scenario: &str, options: &str, dir: &TestDir) -> CommandOutput {
+    dir.edgelag(&format!("run scenarios/{scenario}.toml {options} --out"))
+        .arg(dir.join("out"))
+        .current_dir(root())
         .run()
         .exits(0)
 }
@@ -33,22 +32,24 @@ fn run(scenario: &str, options: &str, folder: &Folder) -> Ran {
 /// fingerprint.
 #[track_caller]
 fn assert_reproduced(scenario: &str) {
-    let folder = Folder::empty();
-    let ran = run(scenario, "--format human", &folder);
+    let dir = TestDir::empty();
+    let output = run(scenario, "--format human", &dir);
     let published = format!("results/published/{scenario}");
 
-    let out = folder.at("out").display().to_string();
-    let printed = ran.stdout().replace(&out, &format!("results/{scenario}"));
-    assert_generated(&format!("{published}/summary.txt"), &printed);
+    let out = dir.join("out").display().to_string();
+    let stdout = output
+        .stdout()
+        .replace(&out, &format!("results/{scenario}"));
+    assert_generated(&format!("{published}/summary.txt"), &stdout);
 
     let mut fingerprints = String::new();
-    for name in folder.names("out") {
+    for name in dir.file_names("out") {
         // The page contains its script and style, which change without any result.
         if name == "report.html" {
             continue;
         }
 
-        let mut text = folder.text(&format!("out/{name}"));
+        let mut text = dir.text(&format!("out/{name}"));
         // The manifest ends with the checksums of the other files, also with that of the page.
         if let Some((start, _)) = text.rsplit_once(",\n  \"sha256\": {") {
             text = format!("{start}\n}}\n");
@@ -57,7 +58,7 @@ fn assert_reproduced(scenario: &str) {
             .extension()
             .is_some_and(|kind| kind == "svg")
         {
-            pictures::assert_clear_texts(&format!("{scenario}/{name}"), &text);
+            pictures::assert_labels_legible(&format!("{scenario}/{name}"), &text);
         }
 
         if name == "summary.csv" || root().join(&published).join(&name).exists() {
@@ -69,7 +70,7 @@ fn assert_reproduced(scenario: &str) {
 
     assert_generated(&format!("tests/it/goldens/{scenario}.txt"), &fingerprints);
 
-    assert_one_summary(&folder, &ran);
+    assert_summaries_match(&dir, &output);
 }
 
 /// The first 16 digits of what `sha256sum` prints.
@@ -80,21 +81,21 @@ fn fingerprint(text: &str) -> String {
 
 /// JSON and Markdown have the published summary. A run prints one format, so each needs a run.
 #[track_caller]
-fn assert_formats_have_the_summary(scenario: &str) {
+fn assert_formats_match_summary(scenario: &str) {
     let published = root().join(format!("results/published/{scenario}/summary.txt"));
     let published = fs::read_to_string(published).unwrap();
 
-    let folder = Folder::empty();
-    let json = run(scenario, "--format json", &folder).stdout();
-    let summary = stored_summary(&folder);
+    let dir = TestDir::empty();
+    let json = run(scenario, "--format json", &dir).stdout();
+    let summary = stored_summary(&dir);
     assert!(published.starts_with(&summary.to_text(&[])), "{published}");
     let summary = summary.lines.clone();
 
     let json: Value = serde_json::from_str(&json).unwrap();
     assert_eq!(json["summary"], Value::from(summary.clone()));
 
-    let folder = Folder::empty();
-    let markdown = run(scenario, "--format markdown", &folder).stdout();
+    let dir = TestDir::empty();
+    let markdown = run(scenario, "--format markdown", &dir).stdout();
     // What was simulated is a second list.
     let first_list: Vec<String> = markdown
         .lines()
@@ -108,24 +109,24 @@ fn assert_formats_have_the_summary(scenario: &str) {
 /// The two shortest published comparisons.
 #[test]
 #[ignore = "slow"]
-fn json_and_markdown_have_the_published_summary() {
-    assert_formats_have_the_summary("partition");
-    assert_formats_have_the_summary("trace-replay");
+fn json_and_markdown_match_published_summary() {
+    assert_formats_match_summary("partition");
+    assert_formats_match_summary("trace-replay");
 }
 
 /// All other published scenarios with several cases.
 #[test]
 #[ignore = "slow"]
-fn before_release_json_and_markdown_have_all_published_summaries() {
-    assert_formats_have_the_summary("flash-crowd");
-    assert_formats_have_the_summary("policies-side-by-side");
-    assert_formats_have_the_summary("cost-of-ttl");
-    assert_formats_have_the_summary("edge-cache-ttl");
-    assert_formats_have_the_summary("outage-and-refill");
-    assert_formats_have_the_summary("quorum-n-r-w");
-    assert_formats_have_the_summary("capacity-plan");
-    assert_formats_have_the_summary("capacity-plan-cheapest");
-    assert_formats_have_the_summary("large-service");
+fn before_release_json_and_markdown_match_all_published_summaries() {
+    assert_formats_match_summary("flash-crowd");
+    assert_formats_match_summary("policies-side-by-side");
+    assert_formats_match_summary("cost-of-ttl");
+    assert_formats_match_summary("edge-cache-ttl");
+    assert_formats_match_summary("outage-and-refill");
+    assert_formats_match_summary("quorum-n-r-w");
+    assert_formats_match_summary("capacity-plan");
+    assert_formats_match_summary("capacity-plan-cheapest");
+    assert_formats_match_summary("large-service");
 }
 
 #[test]
@@ -135,7 +136,7 @@ fn quickstart() {
 
 #[test]
 #[ignore = "slow"]
-fn the_other_published_scenarios() {
+fn other_published_scenarios() {
     for scenario in [
         "user-preferences",
         "two-namespaces",
@@ -158,22 +159,22 @@ fn the_other_published_scenarios() {
 /// The guide shows the exact verdict and table of a comparison.
 #[test]
 #[ignore = "slow"]
-fn the_guide_shows_the_current_verdicts() {
-    let folder = Folder::empty();
+fn guide_shows_current_verdicts() {
+    let dir = TestDir::empty();
     let scenario = root().join("scenarios/quorum-or-cache.toml");
-    let printed = folder
+    let stdout = dir
         .edgelag("run --out out")
         .arg(scenario)
         .run()
         .exits(0)
-        .says_nothing()
+        .no_stderr()
         .stdout();
 
-    let end = printed.find("\n\nSystem ").unwrap();
+    let end = stdout.find("\n\nSystem ").unwrap();
     let page = fs::read_to_string(root().join("docs/src/how-to/compare-policies.md")).unwrap();
     assert!(
-        page.contains(&printed[..end]),
+        page.contains(&stdout[..end]),
         "compare-policies.md should show:\n{}",
-        &printed[..end]
+        &stdout[..end]
     );
 }

@@ -11,23 +11,23 @@ use std::os::unix::fs::symlink;
 use indoc::indoc;
 use snapbox::str;
 
-use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::fixtures::workloads::FOUR_POINT_SWEEP;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// A file outside the folder that must not change.
-const MINE: &str = "mine, and secret\n";
+const SECRET: &str = "mine, and secret\n";
 
 /// The results of a run, next to a file of the user.
-fn results() -> Folder {
-    let folder = Folder::with_small().file("mine.txt", MINE);
-    folder.edgelag("run small.toml -q -o out").run().exits(0);
-    folder
+fn dir_with_results() -> TestDir {
+    let dir = TestDir::with_small().file("mine.txt", SECRET);
+    dir.edgelag("run small.toml -q -o out").run().exits(0);
+    dir
 }
 
 /// The names of temporary and final files that commands write.
-const WRITTEN: [&str; 7] = [
+const OUTPUT_FILES: [&str; 7] = [
     ".edgelag.lock",
     ".report.html.tmp",
     ".run.json.tmp",
@@ -39,89 +39,85 @@ const WRITTEN: [&str; 7] = [
 
 /// The sender controls the content of `run.json`. Following a link would write it to any place.
 #[test]
-fn no_command_writes_through_a_link() {
-    let folder = results();
+fn commands_never_write_through_symlinks() {
+    let dir = dir_with_results();
 
     let mut messages = Transcript::default();
-    for name in WRITTEN {
+    for name in OUTPUT_FILES {
         for command in ["report out", "why out -q", "run small.toml -q -o out"] {
-            let path = folder.at("out").join(name);
+            let path = dir.join("out").join(name);
             let _ = fs::remove_file(&path);
             symlink("../mine.txt", &path).unwrap();
 
             // A link is no result of edgelag, so only `--force` gets as far as writing.
-            let ran = folder.edgelag(command).arg("--force").run();
+            let output = dir.edgelag(command).arg("--force").run();
             assert_eq!(
-                folder.text("mine.txt"),
-                MINE,
+                dir.text("mine.txt"),
+                SECRET,
                 "{command} wrote through {name}"
             );
 
             if name == ".edgelag.lock" {
-                ran.exits(4).add_stderr_to(&mut messages, command);
+                output.exits(4).add_stderr_to(&mut messages, command);
                 fs::remove_file(&path).unwrap();
             } else {
-                ran.exits(0);
+                output.exits(0);
             }
         }
     }
 
     messages.assert_eq(stored("hostile/no_command_writes_through_a_link"));
 
-    let names = folder.names("out");
+    let names = dir.file_names("out");
     assert!(names.iter().all(|name| !name.starts_with('.')), "{names:?}");
 }
 
 /// A hard link to a file outside is equivalent to a symbolic link.
 #[test]
-fn a_lock_with_a_second_name_is_refused() {
-    let folder = results();
-    fs::hard_link(folder.at("mine.txt"), folder.at("out/.edgelag.lock")).unwrap();
-    folder
-        .edgelag("report out")
-        .run()
-        .exits(4)
-        .stderr_eq(str![[r#"
+fn rejects_hard_linked_lock_file() {
+    let dir = dir_with_results();
+    fs::hard_link(dir.join("mine.txt"), dir.join("out/.edgelag.lock")).unwrap();
+    dir.edgelag("report out").run().exits(4).stderr_eq(str![[r#"
 error: opening out/.edgelag.lock: it has another hard link
 
 "#]]);
-    assert_eq!(folder.text("mine.txt"), MINE);
+    assert_eq!(dir.text("mine.txt"), SECRET);
 }
 
 #[test]
-fn a_sweep_writes_through_no_link() {
-    let folder = Folder::empty().file("s.toml", FOUR).file("mine.txt", MINE);
-    fs::create_dir(folder.at("out")).unwrap();
-    symlink("../mine.txt", folder.at("out/.trials.edgelag.tmp")).unwrap();
-    folder.edgelag("run s.toml -q -o out").run().exits(0);
+fn sweep_never_writes_through_symlinks() {
+    let dir = TestDir::empty()
+        .file("s.toml", FOUR_POINT_SWEEP)
+        .file("mine.txt", SECRET);
+    fs::create_dir(dir.join("out")).unwrap();
+    symlink("../mine.txt", dir.join("out/.trials.edgelag.tmp")).unwrap();
+    dir.edgelag("run s.toml -q -o out").run().exits(0);
 
-    symlink("../mine.txt", folder.at("out/trials.edgelag")).unwrap();
-    folder
-        .edgelag("run s.toml -q -o out")
+    symlink("../mine.txt", dir.join("out/trials.edgelag")).unwrap();
+    dir.edgelag("run s.toml -q -o out")
         .run()
         .exits(4)
         .stderr_eq(str![[r#"
 error: opening out/trials.edgelag: it is a symbolic link; links are not followed
 
 "#]]);
-    folder
-        .edgelag("report out -q -o merged")
+    dir.edgelag("report out -q -o merged")
         .run()
         .exits(4)
         .stderr_eq(str![[r#"
 error: reading out: it is a symbolic link; links are not followed
 
 "#]]);
-    assert_eq!(folder.text("mine.txt"), MINE);
+    assert_eq!(dir.text("mine.txt"), SECRET);
 }
 
 /// The page is drawn from data, so neither markup nor the name of a file brings anything into it.
 #[test]
-fn the_page_takes_no_markup_from_a_manifest() {
+fn manifest_cannot_inject_markup() {
     const FORGED: &str = "</text></svg><svg x='>' onload='forged()'><script>forged()</script>";
 
-    let folder = results().file("out/notes.svg", "secret");
-    let mut manifest = folder.json("out/run.json");
+    let dir = dir_with_results().file("out/notes.svg", "secret");
+    let mut manifest = dir.json("out/run.json");
     let period = serde_json::json!({
         "from": -1e308, "to": 1e308, "tone": "old", "label": FORGED, "is_stale": true,
     });
@@ -130,7 +126,7 @@ fn the_page_takes_no_markup_from_a_manifest() {
             "at": 0, "time": FORGED, "lane": lane, "tone": "old", "text": FORGED,
         })
     };
-    let story = serde_json::json!({
+    let narrative = serde_json::json!({
         "length": 1e308,
         "lanes": [{ "name": FORGED, "periods": vec![period; 1000] }],
         "steps": ([vec![step(u64::MAX)], vec![step(0); 1000]].concat()),
@@ -139,32 +135,31 @@ fn the_page_takes_no_markup_from_a_manifest() {
     manifest["parts"] = serde_json::json!([{
         "title": "x",
         "picture": "notes.svg",
-        "chart": { "name": "notes", "title": FORGED, "subtitle": FORGED, "plot": { "story": story } },
+        "chart": { "name": "notes", "title": FORGED, "subtitle": FORGED, "plot": { "story": narrative } },
     }]);
-    fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
+    fs::write(dir.join("out/run.json"), manifest.to_string()).unwrap();
 
-    folder.edgelag("report out").run().exits(0);
-    let page = folder.text("out/report.html");
+    dir.edgelag("report out").run().exits(0);
+    let page = dir.text("out/report.html");
     assert!(page.contains("&lt;/text&gt;"));
-    for foreign in ["<svg x=", "<script>forged", "secret"] {
-        assert!(!page.contains(foreign), "{foreign}");
+    for payload in ["<svg x=", "<script>forged", "secret"] {
+        assert!(!page.contains(payload), "{payload}");
     }
 }
 
 /// Devices may never end, and a link may lead anywhere.
 #[test]
 #[ignore = "slow"]
-fn a_manifest_that_is_a_link_or_too_large_is_refused() {
-    let folder = results();
-    let path = folder.at("out/run.json");
+fn rejects_symlinked_or_oversized_manifest() {
+    let dir = dir_with_results();
+    let path = dir.join("out/run.json");
     let mut messages = Transcript::default();
-    let mut refused = |case: &str| {
+    let mut assert_rejected = |case: &str| {
         for command in ["report out", "why out -q"] {
-            folder
-                .edgelag(command)
+            dir.edgelag(command)
                 .run()
                 .exits(4)
-                .prints_nothing()
+                .no_stdout()
                 .add_stderr_to(&mut messages, format!("{command}, with {case}"));
         }
     };
@@ -173,10 +168,10 @@ fn a_manifest_that_is_a_link_or_too_large_is_refused() {
         .unwrap()
         .set_len((256 << 20) + 1)
         .unwrap();
-    refused("a large manifest");
+    assert_rejected("a large manifest");
     fs::remove_file(&path).unwrap();
     symlink("/dev/zero", &path).unwrap();
-    refused("a link as manifest");
+    assert_rejected("a link as manifest");
     messages.assert_eq(stored(
         "hostile/a_manifest_that_is_a_link_or_too_large_is_refused",
     ));
@@ -185,7 +180,7 @@ fn a_manifest_that_is_a_link_or_too_large_is_refused() {
 /// The manifest and the lock file may themselves be pipes.
 #[test]
 #[ignore = "slow"]
-fn pipes_in_the_place_of_files_are_refused() {
+fn rejects_named_pipes() {
     let mut messages = Transcript::default();
     for (name, command) in [
         ("run.json", "report out"),
@@ -195,13 +190,12 @@ fn pipes_in_the_place_of_files_are_refused() {
         (".edgelag.lock", "run small.toml -o out"),
         ("trials.edgelag", "report out"),
     ] {
-        let folder = results();
+        let dir = dir_with_results();
         let path = format!("out/{name}");
-        let _ = fs::remove_file(folder.at(&path));
-        folder.make_pipe(&path);
+        let _ = fs::remove_file(dir.join(&path));
+        dir.make_pipe(&path);
 
-        folder
-            .edgelag(command)
+        dir.edgelag(command)
             .run()
             .exits(4)
             .add_stderr_to(&mut messages, format!("{command}, with {name} as a pipe"));
@@ -212,30 +206,30 @@ fn pipes_in_the_place_of_files_are_refused() {
 
 /// A rerun removes files of earlier results. A forged manifest must not extend this to other files.
 #[test]
-fn a_forged_manifest_removes_no_other_files() {
-    let folder = results();
+fn forged_manifest_cannot_delete_other_files() {
+    let dir = dir_with_results();
     // A copy of a result has a known checksum.
-    let thesis = folder.text("out/summary.csv");
-    fs::write(folder.at("out/thesis.tex"), &thesis).unwrap();
-    let mut manifest = folder.json("out/run.json");
+    let thesis = dir.text("out/summary.csv");
+    fs::write(dir.join("out/thesis.tex"), &thesis).unwrap();
+    let mut manifest = dir.json("out/run.json");
     manifest["files"]
         .as_array_mut()
         .unwrap()
         .push("thesis.tex".into());
     manifest["sha256"]["thesis.tex"] = manifest["sha256"]["summary.csv"].clone();
-    fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
-    folder.edgelag("run small.toml -q -o out").run().exits(0);
-    assert_eq!(folder.text("out/thesis.tex"), thesis);
+    fs::write(dir.join("out/run.json"), manifest.to_string()).unwrap();
+    dir.edgelag("run small.toml -q -o out").run().exits(0);
+    assert_eq!(dir.text("out/thesis.tex"), thesis);
 }
 
 /// An untrusted scenario may extend any file of the user. Its content must not appear in the
 /// output.
 #[test]
 fn error_messages_do_not_quote_extended_files() {
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("secret", "token = \"mine, and secret\"\n")
         .file("theirs.toml", "extends = \"secret\"\nduration = \"1s\"\n");
-    let ran = folder
+    let output = dir
         .edgelag("check theirs.toml")
         .run()
         .exits(2)
@@ -250,13 +244,13 @@ error: `secret` is not a scenario file
 
 "#]]);
 
-    assert!(!ran.stderr().contains("token"), "{}", ran.stderr());
+    assert!(!output.stderr().contains("token"), "{}", output.stderr());
 }
 
 /// The same holds for a file that it replays as a trace.
 #[test]
-fn error_messages_do_not_quote_other_files() {
-    let replays = indoc! {r#"
+fn error_messages_do_not_quote_trace_files() {
+    let scenario = indoc! {r#"
         duration = "1s"
         locations.edges = ["FRA"]
         [namespace.kv]
@@ -269,9 +263,9 @@ fn error_messages_do_not_quote_other_files() {
         trace.file = "secret.csv"
     "#};
 
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("secret.csv", "token,secret\nmine,hidden\n2,hidden\n")
-        .file("replays.toml", replays);
+        .file("replays.toml", scenario);
 
     let mut messages = Transcript::default();
     for columns in [
@@ -280,15 +274,15 @@ fn error_messages_do_not_quote_other_files() {
         "trace.columns.time=1",
         "trace.columns.time=2",
     ] {
-        let mut check = folder.edgelag("check replays.toml --skip-bad-rows");
+        let mut check = dir.edgelag("check replays.toml --skip-bad-rows");
         if !columns.is_empty() {
             check = check.set(&format!("client.users.{columns}"));
         }
-        let ran = check.set("client.users.trace.columns.key=2").run();
+        let output = check.set("client.users.trace.columns.key=2").run();
 
-        let said = ran.add_stderr_to(&mut messages, columns).stderr();
+        let stderr = output.add_stderr_to(&mut messages, columns).stderr();
         for word in ["token", "mine", "hidden"] {
-            assert!(!said.contains(word), "{said}");
+            assert!(!stderr.contains(word), "{stderr}");
         }
     }
 
@@ -297,15 +291,15 @@ fn error_messages_do_not_quote_other_files() {
 
 /// Text from a folder is escaped before it is printed.
 #[test]
-fn text_from_a_manifest_is_escaped() {
-    let folder = results();
+fn escapes_manifest_text() {
+    let dir = dir_with_results();
     let version = env!("CARGO_PKG_VERSION");
-    let raw = folder
+    let raw = dir
         .text("out/run.json")
         .replacen(version, "\\u001b[31m\\u009b31m", 1);
-    fs::write(folder.at("out/run.json"), raw).unwrap();
+    fs::write(dir.join("out/run.json"), raw).unwrap();
 
-    let said = folder
+    let stderr = dir
         .edgelag("why out -q")
         .run()
         .stderr_eq(str![[r#"
@@ -314,7 +308,7 @@ warning: the results were written by edgelag \u{1b}[31m\u{9b}31m, this is [VERSI
 "#]])
         .stderr();
     assert!(
-        said.chars().all(|c| c == '\n' || !c.is_control()),
-        "{said:?}"
+        stderr.chars().all(|c| c == '\n' || !c.is_control()),
+        "{stderr:?}"
     );
 }

@@ -9,16 +9,16 @@ use std::ops::RangeInclusive;
 
 use serde_json::Value;
 
-use edgelag_report::{Mark, RunSummary};
+use edgelag_report::{RunSummary, VerdictMark};
 use edgelag_test_support::pictures;
 use edgelag_test_support::repository::root;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 use crate::summaries::{cell, number_after, setup, stored_summary};
 
 /// The output of one `edgelag run`.
 struct Run {
-    folder: Folder,
+    dir: TestDir,
     json: Value,
     summary: RunSummary,
     exit_code: i32,
@@ -31,16 +31,16 @@ impl Run {
     }
 
     fn new(scenario: &str, options: &str) -> Run {
-        let folder = Folder::empty().file("s.toml", scenario);
-        let ran = folder
+        let dir = TestDir::empty().file("s.toml", scenario);
+        let output = dir
             .edgelag(&format!("run s.toml -o out --format json {options}"))
             .run();
-        assert!(!ran.stdout().is_empty(), "{}", ran.stderr());
+        assert!(!output.stdout().is_empty(), "{}", output.stderr());
         Run {
-            json: ran.json(),
-            summary: stored_summary(&folder),
-            exit_code: ran.code(),
-            folder,
+            json: output.json(),
+            summary: stored_summary(&dir),
+            exit_code: output.code(),
+            dir,
         }
     }
 
@@ -50,11 +50,11 @@ impl Run {
 
     #[track_caller]
     fn metric(&self, case: &str, name: &str) -> &Value {
-        let found = self
+        let entry = self
             .list("metrics")
             .iter()
             .find(|entry| entry["case"] == case && entry["metric"] == name);
-        found.unwrap_or_else(|| panic!("no `{name}` in:\n{}", self.text()))
+        entry.unwrap_or_else(|| panic!("no `{name}` in:\n{}", self.text()))
     }
 
     #[track_caller]
@@ -69,9 +69,9 @@ impl Run {
 
     /// Returns the summary line that contains `words`.
     #[track_caller]
-    fn line(&self, words: &str) -> &str {
-        let found = self.summary.lines.iter().find(|line| line.contains(words));
-        found.unwrap_or_else(|| panic!("no `{words}` in:\n{}", self.text()))
+    fn line(&self, needle: &str) -> &str {
+        let line = self.summary.lines.iter().find(|line| line.contains(needle));
+        line.unwrap_or_else(|| panic!("no `{needle}` in:\n{}", self.text()))
     }
 
     fn text(&self) -> String {
@@ -85,7 +85,7 @@ fn scenario(name: &str) -> String {
 
 /// Misses arrive at 200/s × e^(−t / 15 s) against a capacity of 100/s, so the backlog lasts 24 s.
 #[test]
-fn a_cold_start_is_judged_like_any_incident() {
+fn cold_start_counts_as_incident() {
     let run = Run::named("cold-start-averaged-away", "--require utilization<80%");
 
     let statuses: Vec<&Value> = run
@@ -100,7 +100,7 @@ fn a_cold_start_is_judged_like_any_incident() {
 
 /// The window is 100 ms of lag plus about 48 ms from Washington to Frankfurt.
 #[test]
-fn a_replica_that_is_down_serves_nothing_stale() {
+fn down_replica_does_not_count_as_stale() {
     for options in ["", "--set fault.region.start=30s"] {
         let run = Run::named(
             "down-replica-counts-as-stale",
@@ -115,7 +115,7 @@ fn a_replica_that_is_down_serves_nothing_stale() {
 /// The preset promotes a standby after 30 s. The old primary then returns with old data, and its
 /// catch-up runs in spare capacity.
 #[test]
-fn a_failover_leads_with_its_downtime() {
+fn failover_summary_reports_downtime() {
     let run = Run::named("failover-summary", "--trials 10");
 
     run.line("Writes are down for 30 s everywhere");
@@ -131,7 +131,7 @@ fn a_failover_leads_with_its_downtime() {
 /// lost.
 #[test]
 #[ignore = "slow"]
-fn a_comparison_of_failovers_states_downtime_and_lost_writes() {
+fn failover_comparison_reports_downtime_and_lost_writes() {
     let run = Run::named("failover", "");
 
     let downtime = run.line("In both cases, writes are down for 30 s");
@@ -147,7 +147,7 @@ fn a_comparison_of_failovers_states_downtime_and_lost_writes() {
 
 /// One fetch reaches the server 30 ms into the 50 ms burst, and keeps it busy for the rest.
 #[test]
-fn a_comparison_has_the_utilization_of_the_peak() {
+fn comparison_reports_peak_utilization() {
     let run = Run::named(
         "highest-utilization-below-peak",
         "--vary coalesce=false,true",
@@ -165,7 +165,7 @@ fn failed_reads_are_cache_misses() {
 
 /// At 3x, each replica gets 303 requests per second of 20 ms each, which is 6.06 servers out of 4.
 #[test]
-fn an_overloaded_case_fails_the_sweep_and_shows_its_demand() {
+fn overloaded_case_fails_sweep_and_reports_demand() {
     let run = Run::named("junit-omits-failing-cases", "");
 
     run.assert_within("traffic=3x", "utilization", 1.49..=1.55);
@@ -176,7 +176,7 @@ fn an_overloaded_case_fails_the_sweep_and_shows_its_demand() {
     run.line("1 of 2 cases passes: traffic 1x");
 
     let junit = run
-        .folder
+        .dir
         .edgelag("run s.toml --format junit")
         .run()
         .exits(1)
@@ -186,10 +186,10 @@ fn an_overloaded_case_fails_the_sweep_and_shows_its_demand() {
 
 /// R + W > N rules out stale reads, so any that the cache serves are a significant difference.
 #[test]
-fn never_is_an_exact_zero_in_every_file() {
+fn never_is_exact_zero_in_every_file() {
     let run = Run::named("never-has-an-interval", "");
     let first_stale_row = |file| {
-        run.folder
+        run.dir
             .table(file)
             .into_iter()
             .find(|row| row["metric"] == "stale_rate")
@@ -203,7 +203,7 @@ fn never_is_an_exact_zero_in_every_file() {
 
 /// 1,000 reads per second for 30 days at $0.50 per million cost $1,296.
 #[test]
-fn incidents_do_not_change_the_bill() {
+fn incidents_do_not_change_cost() {
     for options in ["", "--set fault=off --set peak.sale={factor=3,for='30s'}"] {
         let run = Run::named("outage-halves-the-bill", options);
         run.assert_within("", "cost", 1_280.0..=1_312.0);
@@ -213,7 +213,7 @@ fn incidents_do_not_change_the_bill() {
 
 /// The leader moves 30 or 60 ms away in every trial. That's slower, but it's a recovery.
 #[test]
-fn disjoint_intervals_are_a_clear_difference() {
+fn disjoint_intervals_show_clear_difference() {
     let run = Run::named(
         "sixteen-times-is-no-clear-difference",
         "--show read.p50,write.p50",
@@ -224,47 +224,47 @@ fn disjoint_intervals_are_a_clear_difference() {
 }
 
 #[test]
-fn a_sloppy_quorum_is_not_called_strict() {
+fn sloppy_quorum_is_not_labeled_strict() {
     let run = Run::named("sloppy-quorum-called-strict", "");
     assert!(setup(&run.summary, "System").starts_with("sloppy quorum"));
 }
 
 /// A change waits up to 5 s for its batch, plus a few resends that are 1 s apart.
 #[test]
-fn an_undelivered_change_has_no_astronomical_staleness() {
+fn undelivered_change_has_bounded_staleness() {
     let run = Run::named("staleness-of-53400-days", "");
     run.assert_within("", "staleness.max", 5.0..=20.0);
 }
 
 /// The entry expires after a TTL of 5 minutes.
 #[test]
-fn the_terminal_and_the_chart_format_a_duration_alike() {
-    let folder = Folder::empty().file("s.toml", scenario("two-formatters"));
-    let text = folder
+fn terminal_and_chart_format_durations_identically() {
+    let dir = TestDir::empty().file("s.toml", scenario("two-formatters"));
+    let text = dir
         .edgelag("why s.toml --out out")
         .run()
         .exits(0)
-        .sentences();
+        .unwrapped_stdout();
 
     assert!(text.contains("300 s"), "{text}");
-    let chart = pictures::words(&folder.text("out/why-1.svg")).replace('\u{a0}', " ");
+    let chart = pictures::words(&dir.text("out/why-1.svg")).replace('\u{a0}', " ");
     assert!(chart.contains("300 s"), "{chart}");
 }
 
 /// With a TTL of 60 s at two caches, 1 − (1/4)² = 94% of the windows exceed 15 s.
 #[test]
-fn a_few_values_can_refute_a_percentile() {
+fn small_sample_can_fail_percentile_threshold() {
     let run = Run::named("unmarked-violation", "");
     let staleness = &run.summary.tables[0].rows[1].cells[0];
     assert_eq!(
         (staleness.text.as_str(), staleness.mark),
-        ("60 s", Some(Mark::Fail))
+        ("60 s", Some(VerdictMark::Fail))
     );
 }
 
 /// At a commit, the entry's remaining lifetime is uniform from 0 to 60 s.
 #[test]
-fn t_visibility_has_a_value_behind_a_cache() {
+fn t_visibility_is_measured_behind_cache() {
     let run = Run::named(
         "visibility-metrics-have-no-value",
         "--require t_visibility.p99<2min",
@@ -276,7 +276,7 @@ fn t_visibility_has_a_value_behind_a_cache() {
 /// Five attempts per read are three times the capacity, so the storm sustains itself. Without
 /// retries, the fault leaves a backlog of 2,667 reads, which drains at 400 per second in 6.7 s.
 #[test]
-fn a_retry_storm_never_recovers() {
+fn retry_storm_never_recovers() {
     let run = Run::new(
         include_str!("../../scenarios/retry-storm.toml"),
         "--trials 4",
@@ -301,7 +301,7 @@ fn a_retry_storm_never_recovers() {
 /// Normally 6 of 7 reads hit. The entries then expire evenly over 10 min, so in a 2-minute outage
 /// 1 − 6/7 × 0.9 = 23% of the reads fail.
 #[test]
-fn a_store_that_is_down_behind_a_cache_has_downtime() {
+fn outage_behind_cache_counts_as_downtime() {
     let scenario = "
         [namespace]
         kv = { keys = 2000, replicas = ['IAD'], timeout = '200ms', cache.edge.ttl = '10min' }
@@ -319,7 +319,7 @@ fn a_store_that_is_down_behind_a_cache_has_downtime() {
 /// The rate is 1/s on average, and one hour has twice the traffic of the other 23: 48/25 per
 /// second.
 #[test]
-fn the_busiest_hour_is_a_phase() {
+fn busiest_hour_is_reported_as_phase() {
     let mut hours = [1; 24];
     hours[12] = 2;
     let run = Run::new(

@@ -2,15 +2,15 @@
 
 use serde_json::Value;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 pub(crate) fn run(scenario: &str, options: &str) -> Value {
-    let folder = Folder::empty().file("s.toml", scenario);
-    let ran = folder
+    let dir = TestDir::empty().file("s.toml", scenario);
+    let output = dir
         .edgelag(&format!("run s.toml --format json {options}"))
         .run();
-    assert!(!ran.stdout().is_empty(), "{}", ran.stderr());
-    ran.json()
+    assert!(!output.stdout().is_empty(), "{}", output.stderr());
+    output.json()
 }
 
 pub(crate) fn metric<'a>(results: &'a Value, name: &str) -> &'a Value {

@@ -7,11 +7,11 @@ use edgelag_explain::{Narrative, RecordedTrial, WhyQuery};
 use edgelag_teach::playground::{Lesson, lessons};
 use edgelag_test_support::lab::load;
 
-use crate::edgelag::Folder;
-use crate::playground::ask;
+use crate::edgelag::TestDir;
+use crate::playground::native_response;
 
 /// The times with which the moments of a lesson begin.
-fn moments(lesson: &Lesson) -> Vec<&str> {
+fn moment_times(lesson: &Lesson) -> Vec<&str> {
     let paragraphs = lesson.moments.as_ref().expect("it has a map").split("\n\n");
     paragraphs
         .filter_map(|moment| Some(moment.split_once(": ")?.0))
@@ -32,13 +32,13 @@ struct History(Vec<Operation>);
 
 impl History {
     fn new(lesson: &Lesson) -> History {
-        let folder = Folder::empty().file("lesson.toml", lesson.scenario);
-        let table = folder
+        let dir = TestDir::empty().file("lesson.toml", lesson.scenario);
+        let table = dir
             .edgelag("history export lesson.toml")
             .run()
             .exits(0)
             .stdout();
-        let in_ms = |nanos: &str| nanos.parse().map_or(f64::NAN, |it: f64| (it / 1e6).round());
+        let parse_ms = |nanos: &str| nanos.parse().map_or(f64::NAN, |ns: f64| (ns / 1e6).round());
 
         let mut operations = Vec::new();
         for line in table.lines().skip(1) {
@@ -50,8 +50,8 @@ impl History {
                 client: client.to_owned(),
                 kind: kind.to_owned(),
                 key: key.to_owned(),
-                start_ms: in_ms(start),
-                end_ms: in_ms(end),
+                start_ms: parse_ms(start),
+                end_ms: parse_ms(end),
                 version: version.parse().ok(),
             });
         }
@@ -61,50 +61,50 @@ impl History {
     #[track_caller]
     fn find(&self, kind: &str, key: &str, start_ms: f64) -> &Operation {
         let mut operations = self.0.iter();
-        let found =
-            operations.find(|it| it.kind == kind && it.key == key && it.start_ms == start_ms);
-        found.unwrap_or_else(|| panic!("no {kind} of {key} at {start_ms} ms"))
+        let operation =
+            operations.find(|op| op.kind == kind && op.key == key && op.start_ms == start_ms);
+        operation.unwrap_or_else(|| panic!("no {kind} of {key} at {start_ms} ms"))
     }
 }
 
 /// A fan sees a seat as sold and then as free, before the sale is confirmed.
 #[test]
-fn lesson_4_has_its_reload() {
-    assert_eq!(moments(lesson(4)), ["8.619 s", "8.636 s", "8.646 s"]);
+fn lesson_4_shows_non_monotonic_read() {
+    assert_eq!(moment_times(lesson(4)), ["8.619 s", "8.636 s", "8.646 s"]);
     let history = History::new(lesson(4));
     let sale = history.find("write", "seats/1", 8_589.0);
     let first = history.find("read", "seats/1", 8_619.0);
     let second = history.find("read", "seats/1", 8_636.0);
 
-    let sold = sale.version.unwrap();
+    let sold_version = sale.version.unwrap();
     assert_eq!(sale.end_ms, 8_646.0);
     assert_eq!(first.client, second.client);
-    assert_eq!(first.version, Some(sold));
-    assert_eq!(second.version, Some(sold - 1));
+    assert_eq!(first.version, Some(sold_version));
+    assert_eq!(second.version, Some(sold_version - 1));
 }
 
 /// Two fans read the same version, and the write of the second is not the next one.
 #[test]
-fn lesson_9_has_its_lost_like() {
-    assert_eq!(moments(lesson(9)), ["1.652 s", "1.795 s", "2.095 s"]);
+fn lesson_9_shows_lost_update() {
+    assert_eq!(moment_times(lesson(9)), ["1.652 s", "1.795 s", "2.095 s"]);
     let history = History::new(lesson(9));
     let first = history.find("read", "likes/0", 1_652.0);
     let second = history.find("read", "likes/0", 1_795.0);
     let like = history.find("write", "likes/0", 2_095.0);
 
-    let read = first.version.unwrap();
-    assert_eq!(second.version, Some(read));
+    let read_version = first.version.unwrap();
+    assert_eq!(second.version, Some(read_version));
     assert_eq!(like.client, second.client);
-    assert_eq!(like.version, Some(read + 2));
+    assert_eq!(like.version, Some(read_version + 2));
 }
 
 /// The lessons that show a stale read.
-const EXPLAINED: [usize; 7] = [1, 2, 5, 7, 8, 11, 13];
+const STALE_READ_LESSONS: [usize; 7] = [1, 2, 5, 7, 8, 11, 13];
 
 #[test]
 #[ignore = "slow"]
-fn the_moments_are_those_of_why() {
-    for lesson in EXPLAINED.map(lesson) {
+fn moments_match_why_narrative() {
+    for lesson in STALE_READ_LESSONS.map(lesson) {
         let scenario = load(lesson.scenario);
         let query = WhyQuery {
             at: lesson.explained_ns.map(|nanos| format!("{nanos}ns")),
@@ -114,11 +114,14 @@ fn the_moments_are_those_of_why() {
         let steps = Narrative::new(trial.case, &trial.examples()[0]).steps;
 
         // The end of the partition in lesson 11 is a setting.
-        for moment in moments(lesson).into_iter().filter(|time| *time != "150 s") {
-            let is_told = steps
+        for moment in moment_times(lesson)
+            .into_iter()
+            .filter(|time| *time != "150 s")
+        {
+            let is_narrated = steps
                 .iter()
                 .any(|step| format!("{:.3} s", step.at.as_secs_f64()) == moment);
-            assert!(is_told, "{}: {moment} isn't in {steps:#?}", lesson.name);
+            assert!(is_narrated, "{}: {moment} isn't in {steps:#?}", lesson.name);
         }
     }
 }
@@ -128,11 +131,11 @@ fn diagram(lesson: &Lesson) -> Option<String> {
     lesson.moments.as_ref()?;
 
     let request = json!({ "request": "record", "name": lesson.name, "text": lesson.scenario });
-    let recording = ask(&request);
-    let position = |number: &Value| usize::try_from(number.as_u64()?).ok();
-    let read = &recording["operations"][position(&recording["featured"])?];
+    let recording = native_response(&request);
+    let as_index = |number: &Value| usize::try_from(number.as_u64()?).ok();
+    let read = &recording["operations"][as_index(&recording["featured"])?];
 
-    let explanation = ask(&json!({
+    let explanation = native_response(&json!({
         "request": "explain",
         "name": lesson.name,
         "text": lesson.scenario,
@@ -140,7 +143,7 @@ fn diagram(lesson: &Lesson) -> Option<String> {
         "trial": recording["trial"],
         "namespace": recording["namespace"],
         "key": recording["key"],
-        "location": recording["locations"][position(&read["location"])?]["name"],
+        "location": recording["locations"][as_index(&read["location"])?]["name"],
         "begun_ns": read["begun_ns"],
     }));
     Some(explanation["svg"].as_str()?.to_owned())
@@ -148,9 +151,9 @@ fn diagram(lesson: &Lesson) -> Option<String> {
 
 #[test]
 #[ignore = "slow"]
-fn the_map_explains_the_stale_read_of_each_lesson() {
+fn map_explains_featured_stale_reads() {
     for (number, lesson) in (1..).zip(lessons()) {
-        let has_stale_read = EXPLAINED.contains(&number);
+        let has_stale_read = STALE_READ_LESSONS.contains(&number);
         assert_eq!(diagram(lesson).is_some(), has_stale_read, "{}", lesson.name);
     }
 

@@ -10,7 +10,7 @@ use edgelag_test_support::fixtures::flows::CACHED_SITE;
 use edgelag_test_support::lab::assert_near;
 use edgelag_test_support::snapshot::assert_text;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 const SCENARIO: &str = r#"
 title = "Two readers"
@@ -37,11 +37,11 @@ fn results(options: &Options) -> Results {
 }
 
 /// `edgelag COMMAND small.toml` writes and prints exactly what the library returns.
-fn same_as_command(text: &str) {
-    let folder = Folder::empty().file("small.toml", text);
+fn assert_matches_cli(text: &str) {
+    let dir = TestDir::empty().file("small.toml", text);
     let args = "run small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json \
                 --out out";
-    let printed = folder.edgelag(args).run().exits(0).stdout();
+    let stdout = dir.edgelag(args).run().exits(0).stdout();
     let options = Options::new()
         .name("small")
         .seed(3)
@@ -50,18 +50,18 @@ fn same_as_command(text: &str) {
 
     assert_eq!(
         serde_json::to_string_pretty(&results).unwrap() + "\n",
-        printed
+        stdout
     );
 
     let mut names: Vec<&str> = results.files().map(|(name, _)| name).collect();
     names.sort_unstable();
-    let mut written = folder.names("out");
-    written.retain(|name| !name.starts_with('.') && !name.ends_with(".trials"));
-    assert_eq!(names, written);
+    let mut cli_names = dir.file_names("out");
+    cli_names.retain(|name| !name.starts_with('.') && !name.ends_with(".trials"));
+    assert_eq!(names, cli_names);
 
     for (name, content) in results.files() {
         assert!(
-            content == folder.bytes(&format!("out/{name}")),
+            content == dir.bytes(&format!("out/{name}")),
             "{name} differs"
         );
     }
@@ -69,9 +69,9 @@ fn same_as_command(text: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn files_are_those_of_the_command() {
-    same_as_command(SCENARIO);
-    same_as_command(&formatdoc! {r#"
+fn library_output_matches_cli() {
+    assert_matches_cli(SCENARIO);
+    assert_matches_cli(&formatdoc! {r#"
         {SCENARIO}
         [sweep]
         "namespace.settings.keys.count" = [1, 10]
@@ -82,8 +82,8 @@ fn files_are_those_of_the_command() {
         "namespace.settings.keys.count" = 1
         [variant.ten]
     "#};
-    same_as_command(&format!("{SCENARIO}\n{variants}"));
-    same_as_command(&formatdoc! {r#"
+    assert_matches_cli(&format!("{SCENARIO}\n{variants}"));
+    assert_matches_cli(&formatdoc! {r#"
         minimize = "stale_rate"
         {SCENARIO}
         [sweep]
@@ -92,12 +92,12 @@ fn files_are_those_of_the_command() {
 }
 
 #[track_caller]
-fn error_of(estimate: Result<Estimate, Error>) -> String {
+fn error_message(estimate: Result<Estimate, Error>) -> String {
     estimate.unwrap_err().to_string()
 }
 
 #[test]
-fn a_query_selects_one_estimate_or_says_why_not() {
+fn query_returns_one_estimate_or_descriptive_error() {
     let results = results(&Options::new().threads(1));
     let stale = results.metric(Metric::StaleRate);
     let everywhere = stale.clone().op(Op::Read).estimate().unwrap();
@@ -116,17 +116,17 @@ fn a_query_selects_one_estimate_or_says_why_not() {
     assert!(low < in_singapore.value && in_singapore.value < high);
     assert!(in_singapore.to_string().contains('–'), "{in_singapore}");
 
-    let none = "the results have no estimate of `stale_rate` for the location `FRB`";
-    assert_eq!(error_of(stale.at("FRB").estimate()), none);
+    let expected_error = "the results have no estimate of `stale_rate` for the location `FRB`";
+    assert_eq!(error_message(stale.at("FRB").estimate()), expected_error);
 
     let latency = results.metric(Metric::Latency).stat(Stat::P99);
     assert_eq!(latency.estimates().len(), 2);
     assert_eq!(
-        error_of(latency.estimate()),
+        error_message(latency.estimate()),
         "2 estimates of `latency` match; select one with `op`"
     );
     assert_eq!(
-        error_of(results.metric(Metric::Cost).estimate()),
+        error_message(results.metric(Metric::Cost).estimate()),
         "the results have no estimate of `cost`"
     );
 }
@@ -141,7 +141,7 @@ fn fault(name: &str, at: &str) -> String {
 }
 
 /// Finds the estimate in the list of all, without a query.
-fn listed_read_p99(results: &Results, phase: &str) -> Estimate {
+fn scan_read_p99(results: &Results, phase: &str) -> Estimate {
     results
         .estimates()
         .filter(|row| row.phase == phase && row.location == "*")
@@ -151,7 +151,7 @@ fn listed_read_p99(results: &Results, phase: &str) -> Estimate {
 
 /// The expected estimates are the rows of `summary.csv` with that phase.
 #[test]
-fn a_query_selects_a_phase() {
+fn query_selects_phase() {
     let one_fault = format!("{SCENARIO}{}", fault("first", "40s"));
     let two_faults = format!("{one_fault}{}", fault("second", "70s"));
 
@@ -164,30 +164,27 @@ fn a_query_selects_a_phase() {
         let results = run(text, &options).unwrap_or_else(|error| panic!("{error}"));
         let latency = results.metric(Metric::Latency).op(Op::Read).stat(Stat::P99);
         let worst = latency.estimate().unwrap();
-        assert_eq!(worst, listed_read_p99(&results, &worst.phase));
+        assert_eq!(worst, scan_read_p99(&results, &worst.phase));
         assert_eq!(results.get("read.p99").unwrap(), [worst]);
 
         let before = latency.clone().phase(Stage::Before);
         assert_eq!(
             before.estimate().unwrap(),
-            listed_read_p99(&results, "before")
+            scan_read_p99(&results, "before")
         );
         let during = latency.clone().phase_of(Stage::During, incident);
-        assert_eq!(
-            during.estimate().unwrap(),
-            listed_read_p99(&results, column)
-        );
+        assert_eq!(during.estimate().unwrap(), scan_read_p99(&results, column));
 
         let unknown = latency.phase_of(Stage::After, "third").estimate();
         assert_eq!(
-            error_of(unknown),
+            error_message(unknown),
             "the results have no estimate of `latency` for the phase `after:third`"
         );
     }
 }
 
 #[test]
-fn thresholds_have_checks() {
+fn results_expose_threshold_checks() {
     let results = results(&Options::new());
     assert_eq!(results.status(), Some(Status::Pass));
     assert_eq!(
@@ -200,7 +197,7 @@ fn thresholds_have_checks() {
 }
 
 #[test]
-fn errors_quote_the_scenario() {
+fn errors_quote_scenario() {
     let error = run(
         &format!("warmup = 5\n{SCENARIO}"),
         &Options::new().name("mine"),
@@ -246,7 +243,7 @@ error: the scenario has no key `duraton`
 }
 
 #[test]
-fn a_run_can_be_stopped() {
+fn progress_callback_can_stop_run() {
     let calls = AtomicU32::new(0);
     let stop = |_| {
         calls.fetch_add(1, Ordering::Relaxed);
@@ -257,12 +254,16 @@ fn a_run_can_be_stopped() {
         Error::Stopped
     );
     assert_eq!(calls.into_inner(), 1);
-    let results = results(&Options::new().threads(1).on_progress(|share| share < 0.5));
+    let results = results(
+        &Options::new()
+            .threads(1)
+            .on_progress(|progress| progress < 0.5),
+    );
     assert!(results.is_partial());
 }
 
 #[test]
-fn files_come_from_the_caller() {
+fn caller_provides_files() {
     let text = SCENARIO.replace(
         "[namespace",
         "[network]\nrtt.matrix = \"rtt.csv\"\n[namespace",
@@ -287,15 +288,15 @@ error: cannot read `rtt.csv`: no such file is provided
 
 /// Users keep results, and run scenarios on threads of their own.
 #[test]
-fn results_can_be_shared_between_threads() {
-    fn is_shared<T: Send + Sync + 'static>() {}
-    is_shared::<Results>();
-    is_shared::<Options>();
-    is_shared::<Error>();
+fn public_types_are_send_and_sync() {
+    fn assert_send_sync<T: Send + Sync + 'static>() {}
+    assert_send_sync::<Results>();
+    assert_send_sync::<Options>();
+    assert_send_sync::<Error>();
 }
 
 #[test]
-fn the_library_selects_flows_by_their_client() {
+fn query_selects_flow_by_client() {
     let results = run(CACHED_SITE, &Options::new().threads(1)).unwrap();
     let times = results.metric(Metric::FlowTime);
 

@@ -9,7 +9,7 @@ use edgelag_test_support::lab::load_with;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::assert_text;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The edges of the small scenario.
 const EDGES: &str = r#"edges = ["FRA", "SIN"]"#;
@@ -21,7 +21,7 @@ fn locations_and_rates(settings: &[&str]) -> (Vec<String>, Vec<f64>) {
 
     let mut locations = Vec::new();
     let mut rates = Vec::new();
-    for stream in &case.populations[0].streams {
+    for stream in &case.client_groups[0].streams {
         locations.push(case.locations[stream.location].name.clone());
         rates.push(stream.per_second);
     }
@@ -31,7 +31,7 @@ fn locations_and_rates(settings: &[&str]) -> (Vec<String>, Vec<f64>) {
 /// A city, the code of a metropolitan area and another airport stand for their locations, wherever
 /// a scenario names one.
 #[test]
-fn cities_name_locations() {
+fn resolves_location_aliases() {
     let (locations, rates) = locations_and_rates(&[
         "locations.edges = ['london', 'nyc', 'HND']",
         "namespace.kv.replicas = ['Frankfurt', 'Washington', 'Singapore']",
@@ -47,7 +47,7 @@ fn cities_name_locations() {
 /// Of 20 operations per second, 15 go to Japan. There they are split in proportion to the 37,393
 /// and 19,165 thousand people that the UN gives for Tokyo and Osaka in 2020.
 #[test]
-fn a_country_divides_its_weight_by_population() {
+fn country_weight_splits_by_population() {
     let (locations, rates) =
         locations_and_rates(&["client.users.at = { Japan = 3, 'us-east-1' = 1 }"]);
 
@@ -59,14 +59,12 @@ fn a_country_divides_its_weight_by_population() {
 
 /// The summary repeats the scenario's names, and the results do not depend on them.
 #[test]
-fn spelling_changes_only_the_names_in_the_summary() {
+fn aliases_change_only_summary_names() {
     let run = |replicas: &str| {
-        let folder = Folder::empty().file("s.toml", SMALL);
-        let command = folder
-            .edgelag("run s.toml --out out --regions")
-            .arg(replicas);
+        let dir = TestDir::empty().file("s.toml", SMALL);
+        let command = dir.edgelag("run s.toml --out out --regions").arg(replicas);
         let summary = command.run().exits(0).stdout();
-        (summary, folder.text("out/summary.csv"))
+        (summary, dir.text("out/summary.csv"))
     };
     let (by_name, table_by_name) = run("Virginia,Frankfurt,eu-west-1");
     let (by_code, table_by_code) = run("aws:us-east-1,fra,aws:eu-west-1");
@@ -83,14 +81,14 @@ fn spelling_changes_only_the_names_in_the_summary() {
 /// The five largest agglomerations of the world according to the UN: Tokyo, Delhi, Shanghai, São
 /// Paulo, Mexico City.
 #[test]
-fn edges_can_be_the_largest_cities() {
+fn top_selects_largest_cities() {
     let (locations, _) = locations_and_rates(&["locations.edges = { top = 5 }"]);
     assert_eq!(locations, ["NRT", "DEL", "PVG", "GRU", "MEX"]);
 }
 
 fn errors_with_edges(edges: &str) -> String {
-    let folder = Folder::empty().file("s.toml", SMALL.replace(EDGES, edges));
-    folder.edgelag("check s.toml").run().exits(2).stderr()
+    let dir = TestDir::empty().file("s.toml", SMALL.replace(EDGES, edges));
+    dir.edgelag("check s.toml").run().exits(2).stderr()
 }
 
 #[test]
@@ -122,17 +120,17 @@ error: unknown key `tops`
 }
 
 /// The output of `list locations`.
-fn listed(filter: &str) -> String {
-    Folder::empty()
+fn list_locations(filter: &str) -> String {
+    TestDir::empty()
         .edgelag(&format!("list locations {filter}"))
         .run()
         .exits(0)
         .stdout()
 }
 
-/// The first cell of each row of [`listed`].
+/// The first cell of each row of [`list_locations`].
 fn listed_codes(filter: &str) -> Vec<String> {
-    listed(filter)
+    list_locations(filter)
         .lines()
         .skip(1)
         .map_while(|row| row.split_whitespace().next())
@@ -142,7 +140,7 @@ fn listed_codes(filter: &str) -> Vec<String> {
 
 /// A filter that equals a cell selects only those rows; otherwise a part of a cell suffices.
 #[test]
-fn locations_are_listed() {
+fn lists_and_filters_locations() {
     assert_eq!(listed_codes("").len(), 344 + 108);
     assert_eq!(listed_codes("nyc"), ["JFK"]);
     assert!(listed_codes("london").contains(&"LHR".to_owned()));
@@ -151,12 +149,12 @@ fn locations_are_listed() {
         "Adelaide is not in Germany"
     );
 
-    assert!(listed("FRA").contains(" ~1.9 M  Frankfurt am Main, Frankfurt\n"));
-    assert!(listed("us-east-1").contains("Ashburn, Virginia"));
-    assert!(listed("Japan").contains("%  Osaka\n"));
-    assert!(listed("GND").contains(" ~4 k  "));
+    assert!(list_locations("FRA").contains(" ~1.9 M  Frankfurt am Main, Frankfurt\n"));
+    assert!(list_locations("us-east-1").contains("Ashburn, Virginia"));
+    assert!(list_locations("Japan").contains("%  Osaka\n"));
+    assert!(list_locations("GND").contains(" ~4 k  "));
 
-    Folder::empty()
+    TestDir::empty()
         .edgelag("list locations atlantis")
         .run()
         .exits(2)
@@ -167,9 +165,8 @@ error: no built-in location matches `atlantis`
 "#]]);
 }
 
-fn explained_at(folder: &Folder, location: &str) -> String {
-    folder
-        .edgelag("why small.toml --format json --location")
+fn why_at(dir: &TestDir, location: &str) -> String {
+    dir.edgelag("why small.toml --format json --location")
         .arg(location)
         .run()
         .exits(0)
@@ -179,15 +176,11 @@ fn explained_at(folder: &Folder, location: &str) -> String {
 /// `--location` accepts the same names as a scenario.
 #[test]
 #[ignore = "slow"]
-fn explanations_accept_cities() {
-    let folder = Folder::with_small();
+fn why_accepts_city_names() {
+    let dir = TestDir::with_small();
 
-    assert_eq!(
-        explained_at(&folder, "frankfurt"),
-        explained_at(&folder, "FRA")
-    );
-    folder
-        .edgelag("why small.toml --location London")
+    assert_eq!(why_at(&dir, "frankfurt"), why_at(&dir, "FRA"));
+    dir.edgelag("why small.toml --location London")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -197,24 +190,20 @@ error: unknown location `London`
 "#]]);
 }
 
-fn history_of_trace(rows: &str) -> String {
+fn export_trace_history(rows: &str) -> String {
     let poisson = "arrivals.poisson = \"40/s\"\nmix = { read = 0.9, write = 0.1 }";
     let text = SMALL.replace(poisson, r#"trace.file = "t.csv""#);
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("s.toml", text)
         .file("t.csv", format!("time,location,key\n{rows}"));
-    folder
-        .edgelag("history export s.toml")
-        .run()
-        .exits(0)
-        .stdout()
+    dir.edgelag("history export s.toml").run().exits(0).stdout()
 }
 
 #[test]
 fn traces_accept_cities() {
     assert_eq!(
-        history_of_trace("6,Frankfurt,a\n7,singapore,b\n8,fra,a\n"),
-        history_of_trace("6,FRA,a\n7,SIN,b\n8,FRA,a\n")
+        export_trace_history("6,Frankfurt,a\n7,singapore,b\n8,fra,a\n"),
+        export_trace_history("6,FRA,a\n7,SIN,b\n8,FRA,a\n")
     );
 }
 
@@ -222,7 +211,7 @@ fn traces_accept_cities() {
 /// means of the trials' medians were 103 ms for reads and 60 ms for writes.
 #[test]
 #[ignore = "slow"]
-fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
+fn global_median_matches_some_location() {
     let text = r#"
         trials = 3
         duration = "30s"
@@ -238,14 +227,13 @@ fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
         mix = { read = 9, write = 1 }
     "#;
 
-    let folder = Folder::empty().file("s.toml", text);
-    folder
-        .edgelag("run s.toml --on dynamodb-mrec,cassandra-local-quorum -q -o out")
+    let dir = TestDir::empty().file("s.toml", text);
+    dir.edgelag("run s.toml --on dynamodb-mrec,cassandra-local-quorum -q -o out")
         .run()
         .exits(0);
 
     let mut medians: BTreeMap<[String; 2], BTreeMap<String, f64>> = BTreeMap::new();
-    let summary = folder.bytes("out/summary.csv");
+    let summary = dir.bytes("out/summary.csv");
     for row in csv::Reader::from_reader(&summary[..]).deserialize() {
         let row: BTreeMap<String, String> = row.unwrap();
         if row["metric"] == "latency" && row["stat"] == "p50" {
@@ -259,9 +247,9 @@ fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
     for (key, mut by_location) in medians {
         // The latencies within one location differ by a few milliseconds of service time.
         let overall = by_location.remove("*").unwrap();
-        let is_of_a_location = by_location
+        let matches_location = by_location
             .values()
             .any(|city| (city - overall).abs() < 0.015);
-        assert!(is_of_a_location, "{key:?}: {overall} for {by_location:?}");
+        assert!(matches_location, "{key:?}: {overall} for {by_location:?}");
     }
 }

@@ -29,8 +29,12 @@ mod command;
 mod compare;
 /// Monthly costs.
 mod cost;
+/// Policies that a program defines.
+mod custom_policy;
 /// Error messages.
 mod diagnostics;
+/// The value `"off"`.
+mod disabled_settings;
 /// Links and pages of the documentation.
 mod docs;
 /// Steps that follow one another.
@@ -53,8 +57,6 @@ mod library;
 mod locations;
 /// Settings and commands that are rejected if replicas merge writes.
 mod merging;
-/// Policies that a program defines.
-mod own_policy;
 /// The playground's server.
 mod playground;
 /// Runs and cards of presets.
@@ -81,18 +83,16 @@ mod stores;
 mod summaries;
 /// Sweeps: stored trials, shares and resuming.
 mod sweep;
-/// The value `"off"`.
-mod switched_off;
 /// Output for people and for CI services.
 mod terminal;
+/// Scenarios that could keep a command busy for too long.
+mod termination;
 /// Thresholds, their checks, and the search.
 mod thresholds;
 /// Rules for the source tree.
 mod tidy;
 /// The values of single trials.
 mod trials;
-/// Scenarios that could keep a command busy for too long.
-mod unending;
 /// Predictions beside measurements.
 mod validate;
 /// `why`: explanations of stale reads.

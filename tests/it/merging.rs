@@ -3,14 +3,14 @@
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The small scenario with replicas that all accept and merge writes.
-fn small(rule: &str, replication: &str, more: &str, mix: &str) -> String {
+fn merging_scenario(rule: &str, replication: &str, extra_settings: &str, mix: &str) -> String {
     let text = SMALL.replace("replication.quorum = { r = 1, w = 2 }", replication);
     let text = text.replace(
         r#"cache.edge = { ttl = "2s" }"#,
-        &format!("conflicts = \"{rule}\"\n{more}"),
+        &format!("conflicts = \"{rule}\"\n{extra_settings}"),
     );
     text.replace("mix = { read = 0.9, write = 0.1 }", mix)
 }
@@ -19,16 +19,17 @@ const MULTI_PRIMARY: &str = "replication.multi-primary = {}";
 const MIX: &str = "mix = { read = 0.9, write = 0.1 }";
 
 #[test]
-fn settings_that_contradict_merging_are_rejected() {
+fn rejects_settings_incompatible_with_merging() {
     let primary = r#"replication.primary-backup = { primary = "FRA", bounds = { versions = 3 } }"#;
-    let quorum = |more: &str| format!("replication.quorum = {{ r = 1, w = 2{more} }}");
+    let quorum =
+        |extra_settings: &str| format!("replication.quorum = {{ r = 1, w = 2{extra_settings} }}");
     // Replicas would take old values back and delete them again without end.
     let tombstones = r#"replication.gossip = { every = "1s", tombstones = "1s" }"#;
     let deletes = "mix = { read = 0.9, delete = 0.1 }";
     let tokens = format!("sessions.users = 5\n{MIX}\n[namespace.kv.token]\nwhen_behind = \"wait\"");
 
     let mut messages = Transcript::default();
-    for (rule, replication, more, mix) in [
+    for (rule, replication, extra_settings, mix) in [
         ("counter", primary, "", MIX),
         ("siblings", &quorum(r#", coordinator = "local""#), "", MIX),
         ("siblings", &quorum(r#", writes_to = "random""#), "", MIX),
@@ -44,12 +45,15 @@ fn settings_that_contradict_merging_are_rejected() {
         ("counter", MULTI_PRIMARY, "", deletes),
         ("counter", MULTI_PRIMARY, "", &tokens),
     ] {
-        Folder::empty()
-            .file("s.toml", small(rule, replication, more, mix))
+        TestDir::empty()
+            .file(
+                "s.toml",
+                merging_scenario(rule, replication, extra_settings, mix),
+            )
             .edgelag("check s.toml")
             .run()
             .exits(2)
-            .prints_nothing()
+            .no_stdout()
             .add_stderr_to(&mut messages, rule);
     }
     messages.assert_eq(stored("merging/contradictions"));
@@ -57,18 +61,18 @@ fn settings_that_contradict_merging_are_rejected() {
 
 /// Histories need a total order of versions.
 #[test]
-fn features_that_need_a_total_order_are_refused() {
-    let folder = Folder::empty().file("s.toml", small("set", MULTI_PRIMARY, "", MIX));
-    let refused = folder
+fn history_export_requires_totally_ordered_versions() {
+    let dir = TestDir::empty().file("s.toml", merging_scenario("set", MULTI_PRIMARY, "", MIX));
+    let output = dir
         .edgelag("history export s.toml")
         .run()
         .exits(2)
-        .prints_nothing();
+        .no_stdout();
     assert_eq!(
-        refused.stderr(),
+        output.stderr(),
         "error: a history needs totally ordered versions for each key, but the replicas of \
          namespace `kv` merge concurrent versions\n  = help: set `conflicts = \"arrival\"` or a \
          clock for this namespace\n"
     );
-    folder.edgelag("run s.toml --out out").run().exits(0);
+    dir.edgelag("run s.toml --out out").run().exits(0);
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use edgelag_test_support::scenario_text::SMALL;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// 200 million operations in a trial, whose record would take dozens of gigabytes.
 const LARGE: &str = r#"duration = "20h"
@@ -22,24 +22,24 @@ client.u = { at = "SIN", namespace = "kv", arrivals.poisson = "3000/s", mix = { 
 struct Server {
     process: Child,
     address: String,
-    _folder: Folder,
+    _dir: TestDir,
 }
 
 impl Server {
     fn start() -> Server {
-        let folder = Folder::empty();
-        let process = folder.edgelag("play --address 127.0.0.1:0").start();
-        Server::new(process, folder)
+        let dir = TestDir::empty();
+        let process = dir.edgelag("play --address 127.0.0.1:0").spawn();
+        Server::new(process, dir)
     }
 
     /// Waits until the process has printed its address.
-    fn new(mut process: Child, folder: Folder) -> Server {
+    fn new(mut process: Child, dir: TestDir) -> Server {
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         let line = lines.next().unwrap().unwrap();
         Server {
             process,
             address: line.trim_start_matches("open http://").to_owned(),
-            _folder: folder,
+            _dir: dir,
         }
     }
 
@@ -57,7 +57,7 @@ impl Server {
         stream
     }
 
-    fn ask(&self, request: &Value) -> Value {
+    fn query(&self, request: &Value) -> Value {
         let mut stream = self.send(request);
         stream
             .set_read_timeout(Some(Duration::from_mins(1)))
@@ -70,16 +70,16 @@ impl Server {
 
     /// The ids of the processes that the server has started.
     #[cfg(target_os = "linux")]
-    fn engines(&self) -> Vec<String> {
+    fn engine_pids(&self) -> Vec<String> {
         let parent = format!("\nPPid:\t{}\n", self.process.id());
-        let mut ids = Vec::new();
+        let mut pids = Vec::new();
         for process in std::fs::read_dir("/proc").unwrap().flatten() {
             let status = std::fs::read_to_string(process.path().join("status"));
             if status.is_ok_and(|status| status.contains(&parent)) {
-                ids.push(process.file_name().to_string_lossy().into_owned());
+                pids.push(process.file_name().to_string_lossy().into_owned());
             }
         }
-        ids
+        pids
     }
 }
 
@@ -91,7 +91,7 @@ impl Drop for Server {
 }
 
 /// The kinds of requests that simulate a scenario.
-fn long_requests(text: &str) -> [Value; 3] {
+fn simulation_requests(text: &str) -> [Value; 3] {
     [
         json!({ "request": "record", "name": "x", "text": text }),
         json!({ "request": "run", "name": "x", "text": text, "trials": 40 }),
@@ -105,74 +105,74 @@ fn long_requests(text: &str) -> [Value; 3] {
 /// The server has four engines, so the last check is answered only if one has stopped.
 #[cfg(target_os = "linux")]
 #[test]
-fn abandoned_requests_stop() {
-    use crate::edgelag::until;
+fn abandoned_requests_are_canceled() {
+    use crate::edgelag::wait_until;
 
     let server = Server::start();
-    for request in long_requests(LARGE) {
+    for request in simulation_requests(LARGE) {
         let connections: Vec<TcpStream> = (0..5).map(|_| server.send(&request)).collect();
-        until("all engines work", || server.engines().len() == 4);
+        wait_until("all engines work", || server.engine_pids().len() == 4);
         drop(connections);
 
         let check = json!({ "request": "check", "name": "x", "text": SMALL });
-        assert_eq!(server.ask(&check), ask(&check));
-        until("no engine works", || server.engines().is_empty());
+        assert_eq!(server.query(&check), native_response(&check));
+        wait_until("no engine works", || server.engine_pids().is_empty());
     }
 }
 
 #[cfg(target_os = "linux")]
 #[test]
-fn no_engine_outlives_a_killed_server() {
-    use crate::edgelag::until;
+fn engines_exit_when_server_is_killed() {
+    use crate::edgelag::wait_until;
 
     let server = Server::start();
-    let _connection = server.send(&long_requests(LARGE)[1]);
-    until("an engine works", || server.engines().len() == 1);
-    let status = format!("/proc/{}/status", server.engines()[0]);
+    let _connection = server.send(&simulation_requests(LARGE)[1]);
+    wait_until("an engine works", || server.engine_pids().len() == 1);
+    let status = format!("/proc/{}/status", server.engine_pids()[0]);
 
     drop(server);
-    until("the engine has ended", || {
+    wait_until("the engine has ended", || {
         std::fs::read_to_string(&status).map_or(true, |text| text.contains("(zombie)"))
     });
 }
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_server_answers_after_its_program_is_replaced() {
+fn server_survives_binary_replacement() {
     use std::process::{Command, Stdio};
 
     // A link is cheaper than a copy, but has to be on the same file system.
-    let installation = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-    let program = installation.path().join("edgelag");
-    std::fs::hard_link(env!("CARGO_BIN_EXE_edgelag"), &program).unwrap();
+    let install_dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let binary = install_dir.path().join("edgelag");
+    std::fs::hard_link(env!("CARGO_BIN_EXE_edgelag"), &binary).unwrap();
 
-    let mut play = Command::new(&program);
+    let mut play = Command::new(&binary);
     play.args(["play", "--address", "127.0.0.1:0"]);
     let process = play.stdout(Stdio::piped()).spawn().unwrap();
-    let server = Server::new(process, Folder::empty());
+    let server = Server::new(process, TestDir::empty());
 
-    std::fs::remove_file(&program).unwrap();
-    std::fs::write(&program, "another version").unwrap();
+    std::fs::remove_file(&binary).unwrap();
+    std::fs::write(&binary, "another version").unwrap();
 
     let check = json!({ "request": "check", "name": "x", "text": SMALL });
-    assert_eq!(server.ask(&check), ask(&check));
+    assert_eq!(server.query(&check), native_response(&check));
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_recording_stops_at_the_memory_limit_of_its_scenario() {
+fn recording_stops_at_memory_limit() {
     let server = Server::start();
-    let [record, _, explain] = long_requests(&format!("limits.memory = '50MiB'\n{LARGE}"));
+    let [record, _, explain] = simulation_requests(&format!("limits.memory = '50MiB'\n{LARGE}"));
 
     for request in [record, explain] {
-        let answer = server.ask(&request);
-        let failure = answer["failure"].as_str().unwrap();
+        let response = server.query(&request);
+        let failure = response["failure"].as_str().unwrap();
         assert!(failure.contains("needs more memory"), "{failure}");
     }
 }
 
 /// The response of the native engine.
-pub(crate) fn ask(request: &Value) -> Value {
-    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
-    serde_json::from_slice(&answer).expect("answers are JSON")
+pub(crate) fn native_response(request: &Value) -> Value {
+    let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
+    serde_json::from_slice(&response).expect("answers are JSON")
 }

@@ -5,13 +5,13 @@ mod settings;
 
 use edgelag_test_support::fixtures::workloads::PREFERENCES;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The system that cannot store the data would be the fastest one.
 #[test]
-fn a_system_beyond_its_limits_is_not_ranked() {
-    let folder = Folder::empty().file("app.toml", PREFERENCES);
-    let text = folder
+fn system_over_limit_is_not_ranked() {
+    let dir = TestDir::empty().file("app.toml", PREFERENCES);
+    let text = dir
         .edgelag("run app.toml --on vercel-edge-config,etcd,dynamodb-mrec")
         .run()
         .exits(0)
@@ -19,9 +19,9 @@ fn a_system_beyond_its_limits_is_not_ranked() {
     let summary = text.split("\n\n").nth(1).unwrap();
     let lines: Vec<&str> = summary.lines().skip(1).map(str::trim).collect();
 
-    let refusal =
+    let rejection =
         "Vercel Global Config: the system does not allow 50 MB of values; the limit is 1 MB";
-    assert_eq!(lines[0], refusal);
+    assert_eq!(lines[0], rejection);
     assert!(
         lines.len() > 1 && !lines[1..].concat().contains("Vercel"),
         "{text}"
@@ -32,13 +32,13 @@ fn a_system_beyond_its_limits_is_not_ranked() {
 /// caches still answer most reads. These are the commands in the head of the preset.
 #[test]
 #[ignore = "slow"]
-fn a_jurisdiction_keeps_the_caches() {
+fn jurisdiction_keeps_caches() {
     for regions in ["FRA,AMS", "IAD,PDX"] {
         let command = format!("run cards/workers-kv.toml --trials 2 --regions {regions} -q -o out");
-        let folder = Folder::empty().with_cards();
-        folder.edgelag(&command).run().exits(0);
+        let dir = TestDir::empty().with_cards();
+        dir.edgelag(&command).run().exits(0);
 
-        let summary = folder.text("out/summary.csv");
+        let summary = dir.text("out/summary.csv");
         let (_, cells) = summary.split_once(",kv,*,read,hit_ratio,rate,").unwrap();
         let hit_ratio: f64 = cells.split(',').next().unwrap().parse().unwrap();
         assert!(hit_ratio > 0.9, "{regions}: {hit_ratio}");

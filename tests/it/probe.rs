@@ -2,14 +2,14 @@
 
 use snapbox::str;
 
-use edgelag_measure::{History, visibility};
+use edgelag_measure::{MeasuredHistory, visibility};
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_test_support::history_checker::{Op, is_linearizable, missed, parse};
 use edgelag_test_support::lab::{first_history, load};
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text_like, stored};
 
-use crate::edgelag::{Edgelag, Folder, Ran, interrupted, signal, until};
+use crate::edgelag::{CommandOutput, Edgelag, TestDir, run_and_interrupt, signal, wait_until};
 
 const COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 
@@ -19,7 +19,7 @@ const COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 /// at 3 and 4 s, and the one at 8 s, which misses version 2. Nobody reads version 2, but its last
 /// read begins only 0.5 s after its commit.
 #[test]
-fn a_write_becomes_visible_between_two_reads() {
+fn consecutive_reads_bracket_time_to_visibility() {
     let mut csv = COLUMNS.to_owned();
     for key in 0..20 {
         csv += &format!("w,write,{key},,2000000000,2500000000,ok,1\n");
@@ -31,17 +31,17 @@ fn a_write_becomes_visible_between_two_reads() {
         csv += &format!("SIN,read,{key},,9000000000,,info,\n");
     }
 
-    let sin = &visibility(&History::read(&csv).unwrap()).unwrap()["SIN"];
-    let stale = sin.stale().unwrap();
+    let sin = &visibility(&MeasuredHistory::read(&csv).unwrap()).unwrap()["SIN"];
+    let stale = sin.stale_rate().unwrap();
     assert_eq!(stale.value, 3.0 / 8.0);
     assert_eq!(stale.n, 160);
     assert_eq!(sin.latency(0.99), 0.125);
-    assert_eq!(sin.delay(0.5), (1.5, 2.625));
+    assert_eq!(sin.time_to_visibility(0.5), (1.5, 2.625));
 }
 
 /// The checker compares each read with all writes.
 #[test]
-fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds() {
+fn exported_history_stale_rate_matches_brute_force() {
     let case = load(SMALL).cases.remove(0);
     let history = first_history(&case);
     let mut csv = Vec::new();
@@ -55,15 +55,16 @@ fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds()
     .expect("memory can be written");
 
     let operations = parse(&csv);
-    let checked = visibility(&History::read(std::str::from_utf8(&csv).unwrap()).unwrap()).unwrap();
-    assert_eq!(checked.len(), 2);
+    let by_location =
+        visibility(&MeasuredHistory::read(std::str::from_utf8(&csv).unwrap()).unwrap()).unwrap();
+    assert_eq!(by_location.len(), 2);
 
-    for (location, checked) in checked {
-        let clients = format!("users/{location}/");
+    for (location, stats) in by_location {
+        let client_prefix = format!("users/{location}/");
         let mut reads = 0;
         let mut stale = 0;
         for (position, op) in operations.iter().enumerate() {
-            if !op.writes && op.client.starts_with(&clients) {
+            if !op.is_write && op.client.starts_with(&client_prefix) {
                 let (behind, _) = missed(&operations, position);
                 reads += 1;
                 stale += u32::from(behind > 0);
@@ -72,7 +73,7 @@ fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds()
 
         assert!(stale > 10, "{stale}");
         let expected = f64::from(stale) / f64::from(reads);
-        assert_eq!(checked.stale().unwrap().value, expected, "{location}");
+        assert_eq!(stats.stale_rate().unwrap().value, expected, "{location}");
     }
 }
 
@@ -81,18 +82,17 @@ const LAG: i64 = 60_000_000;
 
 /// A store whose reads lag behind: writes append the time and the value to a file. Reads print the
 /// last value that is old enough, and its key.
-fn lagging_store() -> Folder {
+fn lagging_store() -> TestDir {
     let put = "echo $(date +%s%N) $2 >> $1";
     let get = format!(
         r#"awk -v now=$(date +%s%N) '$1 + {LAG} <= now {{ v = $2 }} END {{ print "{{\"$1\": \"" v "\"}}" }}' $1"#
     );
-    Folder::empty().file("put", put).file("get", get)
+    TestDir::empty().file("put", put).file("get", get)
 }
 
 /// The command `probe` for the scripts `put` and `get` of a folder.
-fn probe_of(folder: &Folder, options: &str) -> Edgelag {
-    folder
-        .edgelag(&format!("probe {options}"))
+fn probe_command(dir: &TestDir, options: &str) -> Edgelag {
+    dir.edgelag(&format!("probe {options}"))
         .arg("--put")
         .arg("FRA=sh put {key} {value}")
         .arg("--get")
@@ -100,18 +100,17 @@ fn probe_of(folder: &Folder, options: &str) -> Edgelag {
 }
 
 /// A successful operation of a probe. Times are in nanoseconds.
-struct Probed {
+struct ProbeOp {
     start: i64,
     end: i64,
     version: i64,
 }
 
-fn probed(folder: &Folder, op: &str) -> Vec<Probed> {
-    folder
-        .table("probe.csv")
+fn successful_ops(dir: &TestDir, op: &str) -> Vec<ProbeOp> {
+    dir.table("probe.csv")
         .iter()
         .filter(|row| row["op"] == op && row["ok"] == "ok")
-        .map(|row| Probed {
+        .map(|row| ProbeOp {
             start: row["start_ns"].parse().unwrap(),
             end: row["end_ns"].parse().unwrap(),
             version: row["version"].parse().unwrap(),
@@ -122,48 +121,49 @@ fn probed(folder: &Folder, op: &str) -> Vec<Probed> {
 /// Whatever the load of the machine: a read that begins later than the lag after a write has it,
 /// and a read that ends earlier does not.
 #[test]
-fn a_known_lag_is_measured() {
-    let folder = lagging_store();
-    let probe = probe_of(&folder, "--writes 12 --write-every 60ms --read-every 5ms");
-    let ran = probe.run().exits(0);
+fn measures_known_lag() {
+    let dir = lagging_store();
+    let probe = probe_command(&dir, "--writes 12 --write-every 60ms --read-every 5ms");
+    let output = probe.run().exits(0);
 
-    let csv = folder.text("probe.csv");
-    let reads = probed(&folder, "read");
-    let writes = probed(&folder, "write");
+    let csv = dir.text("probe.csv");
+    let reads = successful_ops(&dir, "read");
+    let writes = successful_ops(&dir, "write");
     assert!(reads.len() > 3 && writes.len() > 3, "{csv}");
 
     for read in &reads {
-        let mut least = 0;
-        let mut most = 0;
+        let mut min_version = 0;
+        let mut max_version = 0;
         for write in &writes {
             if write.end + LAG <= read.start {
-                least = least.max(write.version);
+                min_version = min_version.max(write.version);
             }
             if write.start + LAG <= read.end {
-                most = most.max(write.version);
+                max_version = max_version.max(write.version);
             }
         }
         let version = read.version;
         assert!(
-            (least..=most).contains(&version),
-            "{version} is not in {least}..={most}:\n{csv}"
+            (min_version..=max_version).contains(&version),
+            "{version} is not in {min_version}..={max_version}:\n{csv}"
         );
     }
 
-    let slowest = writes
+    let max_write_latency = writes
         .iter()
         .map(|write| write.end - write.start)
         .max()
         .unwrap();
-    let (low, high) = visibility(&History::read(&csv).unwrap()).unwrap()["SIN"].delay(0.5);
+    let (low, high) =
+        visibility(&MeasuredHistory::read(&csv).unwrap()).unwrap()["SIN"].time_to_visibility(0.5);
     assert!(
-        low <= LAG as f64 / 1e9 && high >= (LAG - slowest) as f64 / 1e9,
+        low <= LAG as f64 / 1e9 && high >= (LAG - max_write_latency) as f64 / 1e9,
         "{low} to {high}"
     );
     assert!(
-        csv.contains("\nFRA,write,") && ran.stdout().starts_with("SIN\n  stale reads"),
+        csv.contains("\nFRA,write,") && output.stdout().starts_with("SIN\n  stale reads"),
         "{}",
-        ran.stdout()
+        output.stdout()
     );
 }
 
@@ -171,21 +171,21 @@ fn a_known_lag_is_measured() {
 /// first has ended.
 #[test]
 #[ignore = "slow"]
-fn slow_reads_do_not_delay_the_next_ones() {
-    let folder = lagging_store().file("slow", "sleep 0.3; sh get $1");
-    let probe = folder
+fn slow_reads_run_concurrently() {
+    let dir = lagging_store().file("slow", "sleep 0.3; sh get $1");
+    let probe = dir
         .edgelag("probe --writes 2 --write-every 500ms --put")
         .arg("sh put {key} {value}");
     probe.arg("--get").arg("sh slow {key}").run().exits(0);
-    let reads = folder.text("probe.csv").matches(",read,").count();
+    let reads = dir.text("probe.csv").matches(",read,").count();
     assert!(
         reads > 4,
         "one read after another gives at most 4, not {reads}"
     );
 }
 
-fn probe_with_slow_puts(folder: &Folder, out: &str) -> Ran {
-    let probe = folder.edgelag(&format!(
+fn probe_with_slow_puts(dir: &TestDir, out: &str) -> CommandOutput {
+    let probe = dir.edgelag(&format!(
         "probe --writes 30 --write-every 10ms --read-every 1s -o {out} --put"
     ));
     probe
@@ -197,21 +197,21 @@ fn probe_with_slow_puts(folder: &Folder, out: &str) -> Ran {
 
 #[test]
 #[ignore = "slow"]
-fn an_existing_file_is_kept_and_missing_writes_are_reported() {
-    let folder = lagging_store()
+fn keeps_existing_file_and_reports_unsent_writes() {
+    let dir = lagging_store()
         .file("slow", "sh put $1 $2; sleep 0.3")
         .file("a.toml", "precious");
 
-    probe_with_slow_puts(&folder, "a.toml")
+    probe_with_slow_puts(&dir, "a.toml")
         .exits(2)
         .stderr_eq(str![[r#"
 error: a.toml already exists
   = help: write to another path, move the file, or replace it with --force
 
 "#]]);
-    assert_eq!(folder.text("a.toml"), "precious");
+    assert_eq!(dir.text("a.toml"), "precious");
     assert_text_like(
-        probe_with_slow_puts(&folder, "b.csv").exits(0).stderr(),
+        probe_with_slow_puts(&dir, "b.csv").exits(0).stderr(),
         str![[r#"
 measuring for 300ms; press Ctrl-C to stop early
 created b.csv; edgelag-probe-[..] remains in the store
@@ -222,29 +222,29 @@ warning: [..] of 30 writes sent: --put takes too long for --write-every
 }
 
 #[test]
-fn an_interrupted_measurement_is_kept() {
-    let folder = lagging_store();
-    let probe = || probe_of(&folder, "--writes 1000");
-    interrupted(probe, "-INT", "created probe.csv").exits(130);
-    assert!(folder.text("probe.csv").contains("SIN,read,"));
+fn interrupted_probe_saves_history() {
+    let dir = lagging_store();
+    let probe = || probe_command(&dir, "--writes 1000");
+    run_and_interrupt(probe, "-INT", "created probe.csv").exits(130);
+    assert!(dir.text("probe.csv").contains("SIN,read,"));
 }
 
 /// A store that is the file `value`, with scripts `put` and `get` in place of its usual commands.
-fn store_with(put: &str, get: &str) -> Folder {
-    Folder::empty().file("put", put).file("get", get)
+fn store_with(put: &str, get: &str) -> TestDir {
+    TestDir::empty().file("put", put).file("get", get)
 }
 
 const PUT: &str = "echo $2 > new; mv new value";
 const GET: &str = "cat value";
 
 /// Two seconds, with some tens of commands.
-const SHORT: &str = "--writes 10 --write-every 200ms --read-every 100ms";
+const SHORT_PROBE: &str = "--writes 10 --write-every 200ms --read-every 100ms";
 
 /// The operations of `probe.csv`, without unanswered reads. The checker reads checked exports, so
 /// each row gets empty verdicts.
-fn probed_operations(folder: &Folder) -> Vec<Op> {
-    let probed = folder.text("probe.csv");
-    let mut rows = probed.lines();
+fn probe_history(dir: &TestDir) -> Vec<Op> {
+    let probe_csv = dir.text("probe.csv");
+    let mut rows = probe_csv.lines();
     let mut csv = format!("{},behind,stale_by_ns,violations\n", rows.next().unwrap());
     for row in rows.filter(|row| !row.ends_with(",info,")) {
         csv += &format!("{row},,,\n");
@@ -256,20 +256,20 @@ fn probed_operations(folder: &Folder) -> Vec<Op> {
 /// read, which nearly always comes before that write.
 #[test]
 #[ignore = "slow"]
-fn a_lost_value_is_an_empty_read_that_violates_linearizability() {
+fn lost_value_reads_as_empty_and_violates_linearizability() {
     for get in [
         "grep version-0 value || echo nil",
         "if test -e seen && mkdir lost; then echo nil; else touch seen; cat value; fi",
     ] {
-        let folder = store_with(PUT, get);
-        let message = probe_of(&folder, SHORT).run().exits(0).stderr();
+        let dir = store_with(PUT, get);
+        let message = probe_command(&dir, SHORT_PROBE).run().exits(0).stderr();
         assert!(
             message.contains(r#"reads at SIN found no value; the first printed "nil""#),
             "{message}"
         );
         assert!(!message.contains("failed"), "{message}");
 
-        let history = probed_operations(&folder);
+        let history = probe_history(&dir);
         assert!(history.iter().any(|read| read.value.is_empty()));
         assert!(!is_linearizable(&history));
     }
@@ -278,10 +278,10 @@ fn a_lost_value_is_an_empty_read_that_violates_linearizability() {
 /// The history of a store that is one file is linearizable, even if some reads fail.
 #[test]
 #[ignore = "slow"]
-fn a_failed_read_is_counted_and_is_no_empty_read() {
+fn failed_read_counts_as_failure_not_empty() {
     let get = "if test -e seen && mkdir failed; then exit 7; fi; touch seen; cat value";
-    let folder = store_with(PUT, get);
-    let message = probe_of(&folder, SHORT).run().exits(0).stderr();
+    let dir = store_with(PUT, get);
+    let message = probe_command(&dir, SHORT_PROBE).run().exits(0).stderr();
     assert!(message.contains("warning: 1 of "), "{message}");
     assert!(
         message.contains("reads at SIN failed; the first ended with exit status: 7"),
@@ -289,19 +289,19 @@ fn a_failed_read_is_counted_and_is_no_empty_read() {
     );
     assert!(!message.contains("no value"), "{message}");
 
-    assert!(is_linearizable(&probed_operations(&folder)));
+    assert!(is_linearizable(&probe_history(&dir)));
 }
 
 /// The store is always fresh, whether it prints its newest version last or first.
 #[test]
 #[ignore = "slow"]
-fn the_newest_of_several_versions_counts() {
+fn uses_newest_version_in_output() {
     for get in [GET, "sort -r value"] {
-        let folder = store_with("echo $2 >> value", get);
-        probe_of(&folder, SHORT).run().exits(0);
+        let dir = store_with("echo $2 >> value", get);
+        probe_command(&dir, SHORT_PROBE).run().exits(0);
 
-        let history = History::read(folder.text("probe.csv")).unwrap();
-        let stale = visibility(&history).unwrap()["SIN"].stale().unwrap();
+        let history = MeasuredHistory::read(dir.text("probe.csv")).unwrap();
+        let stale = visibility(&history).unwrap()["SIN"].stale_rate().unwrap();
         assert_eq!(stale.value, 0.0, "{get}");
     }
 }
@@ -309,7 +309,7 @@ fn the_newest_of_several_versions_counts() {
 /// Each command works only for the first value.
 #[test]
 #[ignore = "slow"]
-fn a_probe_that_measures_nothing_fails() {
+fn probe_without_measurements_fails() {
     for (put, get, error) in [
         (
             "test ! -e value && echo $2 > value",
@@ -322,9 +322,9 @@ fn a_probe_that_measures_nothing_fails() {
             "error: nothing was measured at SIN: no read succeeded",
         ),
     ] {
-        let folder = store_with(put, get);
-        let ran = probe_of(&folder, SHORT).run().exits(2).prints_nothing();
-        assert!(ran.stderr().contains(error), "{}", ran.stderr());
+        let dir = store_with(put, get);
+        let output = probe_command(&dir, SHORT_PROBE).run().exits(2).no_stdout();
+        assert!(output.stderr().contains(error), "{}", output.stderr());
     }
 }
 
@@ -333,13 +333,13 @@ const START_SLEEPER: &str = "sleep 600 2>/dev/null & echo $! >> sleepers";
 
 /// Waits until all processes of [`START_SLEEPER`] have ended. By themselves, they take longer.
 #[track_caller]
-fn assert_no_sleeper_is_left(folder: &Folder) {
-    let ids = folder.text("sleepers");
-    assert!(!ids.is_empty());
+fn assert_sleepers_killed(dir: &TestDir) {
+    let pids = dir.text("sleepers");
+    assert!(!pids.is_empty());
 
-    for id in ids.lines() {
-        until("the end of all processes", || {
-            let status = std::fs::read_to_string(format!("/proc/{id}/status"));
+    for pid in pids.lines() {
+        wait_until("the end of all processes", || {
+            let status = std::fs::read_to_string(format!("/proc/{pid}/status"));
             !status.is_ok_and(|status| status.contains("sleep") && !status.contains("zombie"))
         });
     }
@@ -348,15 +348,15 @@ fn assert_no_sleeper_is_left(folder: &Folder) {
 /// One command waits for its child until the limit; the other one succeeds and leaves it.
 #[test]
 #[ignore = "slow"]
-fn no_process_of_a_command_is_left() {
-    let hanging = format!("if test -e seen; then {START_SLEEPER}; wait; fi; touch seen; {GET}");
-    let leaving = format!("{START_SLEEPER}; {GET}");
+fn kills_child_processes() {
+    let hanging_get = format!("if test -e seen; then {START_SLEEPER}; wait; fi; touch seen; {GET}");
+    let orphaning_get = format!("{START_SLEEPER}; {GET}");
 
-    for (get, code) in [(hanging, 2), (leaving, 0)] {
-        let folder = store_with(PUT, &get);
-        let probe = probe_of(&folder, &format!("{SHORT} --limit 3s"));
+    for (get, code) in [(hanging_get, 2), (orphaning_get, 0)] {
+        let dir = store_with(PUT, &get);
+        let probe = probe_command(&dir, &format!("{SHORT_PROBE} --limit 3s"));
         probe.run().exits(code);
-        assert_no_sleeper_is_left(&folder);
+        assert_sleepers_killed(&dir);
     }
 }
 
@@ -365,21 +365,21 @@ fn no_process_of_a_command_is_left() {
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]
-fn no_process_outside_the_group_of_a_command_is_left() {
+fn kills_children_outside_process_group() {
     for wrapper in ["timeout 600", "setsid"] {
         let start = format!("{wrapper} sh sleeper 2>/dev/null");
-        let started = "until test -s sleepers; do sleep 0.1; done";
+        let wait_for_sleeper = "until test -s sleepers; do sleep 0.1; done";
 
         for (get, code) in [
             (format!("test -e seen && {start}; touch seen; {GET}"), 2),
-            (format!("{start} & {started}; {GET}"), 0),
-            (format!("{start} >/dev/null & {started}; {GET}"), 0),
+            (format!("{start} & {wait_for_sleeper}; {GET}"), 0),
+            (format!("{start} >/dev/null & {wait_for_sleeper}; {GET}"), 0),
         ] {
             let sleeper = "echo $$ >> sleepers; exec sleep 600";
-            let folder = store_with(PUT, &get).file("sleeper", sleeper);
-            let probe = probe_of(&folder, &format!("{SHORT} --limit 3s"));
+            let dir = store_with(PUT, &get).file("sleeper", sleeper);
+            let probe = probe_command(&dir, &format!("{SHORT_PROBE} --limit 3s"));
             probe.run().exits(code);
-            assert_no_sleeper_is_left(&folder);
+            assert_sleepers_killed(&dir);
         }
     }
 }
@@ -387,7 +387,7 @@ fn no_process_outside_the_group_of_a_command_is_left() {
 /// The limit is longer than a test may take.
 #[test]
 #[ignore = "slow"]
-fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {
+fn signal_kills_hung_commands_and_saves_history() {
     for (name, code) in [
         ("-HUP", 129),
         ("-INT", 130),
@@ -400,32 +400,32 @@ fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {
         ("-USR2", if cfg!(target_os = "linux") { 140 } else { 159 }),
     ] {
         let get = format!("test -e value-3 && {{ {START_SLEEPER}; wait; }}; {GET}");
-        let folder = store_with(&format!("{PUT}; touch value-${{2##*-}}"), &get);
-        let probe = probe_of(&folder, "--writes 9999 --write-every 100ms --limit 1h").start();
-        until("a read that hangs", || folder.at("sleepers").exists());
+        let dir = store_with(&format!("{PUT}; touch value-${{2##*-}}"), &get);
+        let probe = probe_command(&dir, "--writes 9999 --write-every 100ms --limit 1h").spawn();
+        wait_until("a read that hangs", || dir.join("sleepers").exists());
 
         signal(probe.id(), name);
-        let message = Ran::new(probe).exits(code).stderr();
+        let message = CommandOutput::new(probe).exits(code).stderr();
         assert!(!message.contains("failed"), "{message}");
-        assert!(folder.text("probe.csv").contains(",ok,2\n"));
-        assert_no_sleeper_is_left(&folder);
+        assert!(dir.text("probe.csv").contains(",ok,2\n"));
+        assert_sleepers_killed(&dir);
     }
 }
 
 #[test]
-fn a_signal_ends_the_wait_for_the_first_value() {
+fn signal_interrupts_wait_for_initial_value() {
     let hang = format!("{START_SLEEPER}; wait");
     for (put, get) in [(&hang[..], GET), (PUT, &hang), (PUT, START_SLEEPER)] {
-        let folder = store_with(put, get);
-        let probe = probe_of(&folder, "--limit 1h --read-every 1h").start();
-        until("the command", || {
-            std::fs::metadata(folder.at("sleepers")).is_ok_and(|file| file.len() > 0)
+        let dir = store_with(put, get);
+        let probe = probe_command(&dir, "--limit 1h --read-every 1h").spawn();
+        wait_until("the command", || {
+            std::fs::metadata(dir.join("sleepers")).is_ok_and(|file| file.len() > 0)
         });
 
         signal(probe.id(), "-TERM");
-        Ran::new(probe).exits(143);
-        assert!(!folder.at("probe.csv").exists());
-        assert_no_sleeper_is_left(&folder);
+        CommandOutput::new(probe).exits(143);
+        assert!(!dir.join("probe.csv").exists());
+        assert_sleepers_killed(&dir);
     }
 }
 
@@ -434,32 +434,32 @@ const LATE_READS: &str = "reads were late or not sent";
 /// A suspended probe is like one that gets no CPU time: for at least 2 of 4 s.
 #[test]
 #[ignore = "slow"]
-fn a_machine_that_cannot_keep_the_schedule_is_reported() {
-    let folder = store_with(&format!("{PUT}; touch value-${{2##*-}}"), GET);
-    let probe = probe_of(&folder, "--writes 40 --write-every 100ms").start();
-    until("a measured write", || folder.at("value-1").exists());
+fn warns_when_cpu_starvation_delays_reads() {
+    let dir = store_with(&format!("{PUT}; touch value-${{2##*-}}"), GET);
+    let probe = probe_command(&dir, "--writes 40 --write-every 100ms").spawn();
+    wait_until("a measured write", || dir.join("value-1").exists());
 
     signal(probe.id(), "-STOP");
     std::thread::sleep(std::time::Duration::from_secs(2));
     signal(probe.id(), "-CONT");
 
-    let message = Ran::new(probe).exits(0).stderr();
+    let message = CommandOutput::new(probe).exits(0).stderr();
     assert!(message.contains(LATE_READS), "{message}");
 }
 
 /// Eight readers that each take 1 s cannot read 50 times a second.
 #[test]
 #[ignore = "slow"]
-fn reads_that_are_too_slow_for_the_schedule_are_reported() {
-    let folder = store_with(PUT, &format!("sleep 1; {GET}"));
-    let probe = probe_of(&folder, "--writes 10 --write-every 100ms --read-every 20ms");
+fn warns_when_slow_reads_miss_schedule() {
+    let dir = store_with(PUT, &format!("sleep 1; {GET}"));
+    let probe = probe_command(&dir, "--writes 10 --write-every 100ms --read-every 20ms");
     let message = probe.run().exits(0).stderr();
     assert!(message.contains(LATE_READS), "{message}");
 }
 
 #[test]
 #[ignore = "slow"]
-fn commands_that_cannot_work_are_reported() {
+fn reports_broken_commands() {
     let cases = [
         ("sh put {key}", "sh get {key}"),
         ("sh put {key} {value}", "sh get key"),
@@ -475,25 +475,25 @@ fn commands_that_cannot_work_are_reported() {
         ("true {key} {value}", "sh -c 'exec sleep 1000' {key}"),
     ];
 
-    let started = cases.map(|(put, get)| {
+    let probes = cases.map(|(put, get)| {
         // A folder for each, because they run at the same time.
-        let folder = lagging_store();
-        let probe = folder
+        let dir = lagging_store();
+        let probe = dir
             .edgelag("probe --limit 1s --put")
             .arg(put)
             .arg("--get")
             .arg(get)
-            .start();
-        (folder, probe, format!("--put '{put}' --get '{get}'"))
+            .spawn();
+        (dir, probe, format!("--put '{put}' --get '{get}'"))
     });
 
     let mut messages = Transcript::default();
-    for (folder, probe, options) in started {
-        Ran::new(probe)
+    for (dir, probe, options) in probes {
+        CommandOutput::new(probe)
             .exits(2)
             .add_stderr_to(&mut messages, options)
-            .prints_nothing();
-        assert!(!folder.at("probe.csv").exists());
+            .no_stdout();
+        assert!(!dir.join("probe.csv").exists());
     }
     messages.assert_like(stored("probe/commands_that_cannot_work_are_reported"));
 }

@@ -34,11 +34,11 @@ fn schemas_are_up_to_date() {
     let files = [
         (
             "scenarios/scenario.schema.json",
-            json(&edgelag_scenario::schema()),
+            pretty_json(&edgelag_scenario::schema()),
         ),
         (
             "src/api/results.schema.json",
-            json(&edgelag_api::results_schema()),
+            pretty_json(&edgelag_api::results_schema()),
         ),
     ];
     for (path, text) in files {
@@ -46,6 +46,6 @@ fn schemas_are_up_to_date() {
     }
 }
 
-fn json(schema: &serde_json::Value) -> String {
+fn pretty_json(schema: &serde_json::Value) -> String {
     serde_json::to_string_pretty(schema).expect("keys are strings") + "\n"
 }

@@ -10,9 +10,9 @@ use edgelag_test_support::lab::{first_history, load_with_file};
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::assert_text;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
-const BAD: &str = indoc! {"
+const MALFORMED_TRACE: &str = indoc! {"
     time,location,operation,key,size
     1,FRA,get,a,1
     soon,FRA,get,a,1
@@ -27,11 +27,11 @@ const BAD: &str = indoc! {"
 
 /// Invalid rows are reported together with their line numbers. If skipped, they are counted.
 #[test]
-fn invalid_rows_are_reported_and_may_be_skipped() {
-    let folder = Folder::empty()
+fn invalid_rows_are_reported_or_skipped() {
+    let dir = TestDir::empty()
         .file("case.toml", world(TRACE))
-        .file("t.csv", BAD);
-    let error = folder.edgelag("check case.toml").run().exits(2).stderr();
+        .file("t.csv", MALFORMED_TRACE);
+    let error = dir.edgelag("check case.toml").run().exits(2).stderr();
     assert_text(
         error,
         str![[r#"
@@ -52,16 +52,17 @@ error: `t.csv` has 6 rows that cannot be replayed
 "#]],
     );
 
-    let ran = folder
+    let output = dir
         .edgelag("run case.toml --quiet --skip-bad-rows --out out")
         .run()
         .exits(0);
     assert!(
-        ran.stderr()
+        output
+            .stderr()
             .contains("clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed")
     );
 
-    ran.stderr_eq(str![[r#"
+    output.stderr_eq(str![[r#"
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
  --> case.toml:2:10
   |
@@ -75,7 +76,7 @@ warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed
 
 "#]]);
 
-    let manifest = folder.json("out/run.json");
+    let manifest = dir.json("out/run.json");
     let trace = &manifest["cases"][0]["traces"][0];
     assert_eq!(trace["rows"].as_u64(), Some(3));
     assert_eq!(trace["rows_skipped"].as_u64(), Some(6));
@@ -90,10 +91,9 @@ warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed
 /// A pipe cannot be read twice and may block.
 #[cfg(unix)]
 #[test]
-fn a_trace_must_be_a_regular_file() {
-    let folder = Folder::empty().file("case.toml", world(r#"trace.file = "/dev/null""#));
-    folder
-        .edgelag("check case.toml")
+fn trace_must_be_regular_file() {
+    let dir = TestDir::empty().file("case.toml", world(r#"trace.file = "/dev/null""#));
+    dir.edgelag("check case.toml")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -108,7 +108,7 @@ error: cannot read `/dev/null`: it is not a regular file
 
 /// All trials replay the same rows. Other clients would arrive at random times.
 #[test]
-fn replays_say_what_their_intervals_cover() {
+fn pure_replay_adds_interval_caveat() {
     let replay = SMALL.replace(
         "arrivals.poisson = \"40/s\"\nmix = { read = 0.9, write = 0.1 }",
         r#"trace.file = "t.csv""#,
@@ -120,7 +120,7 @@ fn replays_say_what_their_intervals_cover() {
         namespace = "kv"
         arrivals.poisson = "1/s"
     "#};
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file(
             "t.csv",
             indoc! {"
@@ -134,7 +134,7 @@ fn replays_say_what_their_intervals_cover() {
         .file("both.toml", format!("{replay}{others}"));
 
     for (scenario, is_replay) in [("replay", true), ("both", false)] {
-        let text = folder
+        let text = dir
             .edgelag(&format!("run {scenario}.toml"))
             .run()
             .exits(0)
@@ -151,11 +151,11 @@ fn replays_say_what_their_intervals_cover() {
 /// trace file is unchanged and in the same place.
 #[test]
 #[ignore = "slow"]
-fn large_traces_work_with_shares() {
+fn large_traces_work_with_shards() {
     let mut trace = "time,location,key,rest\n".to_owned();
-    let rest = "x".repeat(65_000);
+    let padding = "x".repeat(65_000);
     for row in 0..1_040 {
-        trace += &format!("{}.5,FRA,k{},{rest}\n", row / 11, row % 3);
+        trace += &format!("{}.5,FRA,k{},{padding}\n", row / 11, row % 3);
     }
     assert!(trace.len() > 64 << 20);
 
@@ -165,36 +165,31 @@ fn large_traces_work_with_shares() {
         "namespace.kv.cache.edge.ttl" = ["1s", "5s"]
     "#}
     .replace("w = 1 } }", r#"w = 1 }, cache.edge.ttl = "1s" }"#);
-    let folder = Folder::empty().file("s.toml", &text).file("t.csv", &trace);
-    folder
-        .edgelag("run s.toml --quiet --out whole")
-        .run()
-        .exits(0);
+    let dir = TestDir::empty().file("s.toml", &text).file("t.csv", &trace);
+    dir.edgelag("run s.toml --quiet --out whole").run().exits(0);
 
-    for share in ["1/2", "2/2"] {
-        folder
-            .edgelag(&format!("run s.toml --quiet --shard {share}"))
+    for shard in ["1/2", "2/2"] {
+        dir.edgelag(&format!("run s.toml --quiet --shard {shard}"))
             .run()
             .exits(0);
     }
 
-    assert!(folder.bytes("results/s-shards/1-of-2/trials.edgelag").len() < 1 << 20);
-    folder
-        .edgelag("report results/s-shards --quiet --out merged")
+    assert!(dir.bytes("results/s-shards/1-of-2/trials.edgelag").len() < 1 << 20);
+    dir.edgelag("report results/s-shards --quiet --out merged")
         .run()
         .exits(0);
     assert_eq!(
-        folder.text("merged/summary.csv"),
-        folder.text("whole/summary.csv")
+        dir.text("merged/summary.csv"),
+        dir.text("whole/summary.csv")
     );
 
-    let folder = folder.file("t.csv", TWO_ROWS);
-    let refusal = || {
-        let report = folder.edgelag("report results/s-shards --quiet --out other");
+    let dir = dir.file("t.csv", TWO_ROWS);
+    let report_error = || {
+        let report = dir.edgelag("report results/s-shards --quiet --out other");
         report.run().exits(2).stderr()
     };
     assert_text(
-        refusal(),
+        report_error(),
         str![[r#"
 error: t.csv has changed since the trials were run
   = help: the file is too large to be stored with the trials: use the machine that ran them, or copy it to this path
@@ -202,9 +197,9 @@ error: t.csv has changed since the trials were run
 "#]],
     );
 
-    std::fs::remove_file(folder.at("t.csv")).expect("it was there");
+    std::fs::remove_file(dir.join("t.csv")).expect("it was there");
     assert_text(
-        refusal(),
+        report_error(),
         str![[r#"
 error: cannot read t.csv: No such file or directory (os error 2)
   = help: the file is too large to be stored with the trials: use the machine that ran them, or copy it to this path
@@ -218,7 +213,7 @@ error: cannot read t.csv: No such file or directory (os error 2)
 /// period; if they are spread, those after 100 and 200 ms do. A write in Frankfurt commits at once
 /// and reaches the backup after 260 ms. In whole seconds, all reads begin in this period.
 #[test]
-fn rows_of_a_second_are_spread() {
+fn whole_second_timestamps_are_spread() {
     let text = indoc! {r#"
         trials = 2
         duration = "200s"
@@ -234,7 +229,7 @@ fn rows_of_a_second_are_spread() {
 
     let spread = r#", resolution = "1s""#;
     let exact = r#", resolution = "0s""#;
-    for (writer, more, stale) in [
+    for (writer, resolution, expected_stale) in [
         ("SIN", exact, 0),
         ("SIN", spread, 2 * 200),
         ("SIN", "", 2 * 200),
@@ -250,37 +245,41 @@ fn rows_of_a_second_are_spread() {
             }
         }
 
-        let folder = Folder::empty()
-            .file("case.toml", text.replace("MORE", more))
+        let dir = TestDir::empty()
+            .file("case.toml", text.replace("MORE", resolution))
             .file("t.csv", trace.clone());
-        let warned = folder.edgelag("check case.toml").run().exits(0).stderr();
+        let warnings = dir.edgelag("check case.toml").run().exits(0).stderr();
         assert_eq!(
-            warned.contains("are multiples of 1 s"),
-            more.is_empty(),
-            "{warned}"
+            warnings.contains("are multiples of 1 s"),
+            resolution.is_empty(),
+            "{warnings}"
         );
-        assert!(!warned.contains("ends after"), "{warned}");
+        assert!(!warnings.contains("ends after"), "{warnings}");
 
-        let longer = folder
+        let long_run_warnings = dir
             .edgelag("check case.toml")
             .set("duration=500s")
             .run()
             .exits(0)
             .stderr();
         assert!(
-            longer.contains("`t.csv` ends after 200 s, but the duration is 500 s"),
-            "{longer}"
+            long_run_warnings.contains("`t.csv` ends after 200 s, but the duration is 500 s"),
+            "{long_run_warnings}"
         );
 
-        let scenario = load_with_file(&text.replace("MORE", more), &trace);
+        let scenario = load_with_file(&text.replace("MORE", resolution), &trace);
         let history = first_history(&scenario.cases[0]);
-        assert_eq!(stale_reads(&history), stale, "{writer} {more}");
+        assert_eq!(
+            stale_reads(&history),
+            expected_stale,
+            "{writer} {resolution}"
+        );
     }
 }
 
 /// Spread over their second, most reads would come after the lag.
 #[test]
-fn times_with_decimals_are_kept() {
+fn fractional_timestamps_are_not_spread() {
     let text = indoc! {r#"
         trials = 2
         duration = "200s"
@@ -305,15 +304,14 @@ fn times_with_decimals_are_kept() {
 
 /// Zero means no TTL.
 #[test]
-fn the_manifest_counts_the_rows_with_a_ttl() {
-    let folder = Folder::empty()
+fn manifest_counts_rows_with_ttl() {
+    let dir = TestDir::empty()
         .file("case.toml", TTL_WORLD)
         .file("t.csv", NEGATIVE_TTL.replace("-5", "0"));
-    folder
-        .edgelag("run case.toml --quiet --out out")
+    dir.edgelag("run case.toml --quiet --out out")
         .run()
         .exits(0);
 
-    let manifest = folder.json("out/run.json");
+    let manifest = dir.json("out/run.json");
     assert_eq!(manifest["cases"][0]["traces"][0]["rows_with_ttl"], 1);
 }

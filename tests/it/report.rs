@@ -1,4 +1,4 @@
 //! The report page and its charts. `tests/browser/report/` tests the page in a browser.
 
-mod illustrations;
 pub(crate) mod page;
+mod visuals;

@@ -43,7 +43,7 @@ fn with_namespace_line(line: &str) -> String {
 /// old value until 60 s after the fetch, while Paris, where nobody has read before, returns the new
 /// one.
 #[test]
-fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
+fn write_becomes_visible_when_remote_entry_expires() {
     let server = Server::start(MANUAL);
     server.put("CDG", "user123", "light");
     let first = server.get("NRT", "user123");
@@ -76,7 +76,7 @@ fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
 /// While the store answers with errors, a read that no cache answers gets one, and a put has no
 /// effect.
 #[test]
-fn errors_of_the_store_have_status_500() {
+fn store_errors_return_500() {
     let fault = indoc! {"
         [fault.errors]
         what.store-errors.namespaces = ['kv']
@@ -88,7 +88,9 @@ fn errors_of_the_store_have_status_500() {
 
     server.advance(11.0);
     assert_eq!(server.get("NRT", "user123").status_code, 500);
-    let put = server.at("CDG", "PUT", "user123").with_body("dark");
+    let put = server
+        .key_request("CDG", "PUT", "user123")
+        .with_body("dark");
     assert_eq!(put.send().unwrap().status_code, 500);
 
     server.advance(10.0);
@@ -112,7 +114,7 @@ fn not_found_is_cached() {
 /// Simulated clients read all 100 keys in each location, one per second. They do not ask for keys
 /// before these are put; otherwise half of the new keys would be "not found" in Tokyo.
 #[test]
-fn simulated_clients_do_not_ask_for_keys_that_nobody_has_put() {
+fn simulated_clients_skip_unwritten_keys() {
     let server = Server::start("--clock manual");
     server.advance(100.0);
     for key in 0..20 {
@@ -125,7 +127,7 @@ fn simulated_clients_do_not_ask_for_keys_that_nobody_has_put() {
 /// committed when the read began, and `overdue` is the time since the first of them had. The two
 /// puts are 10 s apart, and the read 20 s later.
 #[test]
-fn the_log_judges_each_read() {
+fn log_includes_read_checks() {
     let server = Server::start(MANUAL);
     server.put("CDG", "k", "1");
     server.get("NRT", "k");
@@ -146,11 +148,11 @@ fn the_log_judges_each_read() {
     assert_eq!(read["stale"], true);
     assert_eq!(read["cause"], "edge-cache");
 
-    let overdue = read["overdue"].as_f64().unwrap();
-    assert!((overdue - 30.0).abs() < 1e-6, "{overdue}");
+    let stale_by = read["overdue"].as_f64().unwrap();
+    assert!((stale_by - 30.0).abs() < 1e-6, "{stale_by}");
 }
 
-fn log_of_a_manual_session() -> Vec<u8> {
+fn manual_session_log() -> Vec<u8> {
     let server = Server::start("--clock manual");
     for round in 0..20 {
         let writer = if round % 3 == 0 { "CDG" } else { "NRT" };
@@ -165,9 +167,9 @@ fn log_of_a_manual_session() -> Vec<u8> {
 
 /// With a manual clock, nothing depends on real time: two sessions return the same bytes.
 #[test]
-fn two_manual_sessions_are_identical() {
-    let log = log_of_a_manual_session();
-    assert_eq!(log, log_of_a_manual_session());
+fn manual_clock_sessions_are_deterministic() {
+    let log = manual_session_log();
+    assert_eq!(log, manual_session_log());
     assert!(
         String::from_utf8(log).unwrap().contains("\"stale\":true"),
         "the session has stale reads"
@@ -177,15 +179,19 @@ fn two_manual_sessions_are_identical() {
 /// With a clock at ten times real time, the 100 ms of a fetch take 10 ms, or longer on a busy
 /// machine.
 #[test]
-fn answers_take_as_long_as_simulated() {
+fn responses_are_delayed_by_simulated_latency() {
     let server = Server::start("--clock 10x --no-traffic");
     #[allow(
         clippy::disallowed_methods,
         reason = "how long it takes is what is tested"
     )]
-    let begun = std::time::Instant::now();
+    let started_at = std::time::Instant::now();
     for key in 0..20 {
         server.get("NRT", &key.to_string());
     }
-    assert!(begun.elapsed().as_millis() >= 200, "{:?}", begun.elapsed());
+    assert!(
+        started_at.elapsed().as_millis() >= 200,
+        "{:?}",
+        started_at.elapsed()
+    );
 }

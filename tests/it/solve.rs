@@ -5,7 +5,7 @@ use indoc::indoc;
 use edgelag::{Options, Status};
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use crate::edgelag::{Folder, Ran, interrupted};
+use crate::edgelag::{CommandOutput, TestDir, run_and_interrupt};
 
 /// One key behind a TTL, with 2 reads/s and 0.1 writes/s. With a TTL of 4 s, 15.63% of reads are
 /// stale (closed form A1). Without delays, no value is stale for longer than the TTL.
@@ -33,31 +33,33 @@ at = "IAD"
 reads = "600/s"
 "#;
 
-fn run(scenario: &str, options: &str) -> Ran {
-    let folder = Folder::empty().file("s.toml", scenario);
-    folder.edgelag(&format!("run s.toml {options}")).run()
+fn run(scenario: &str, options: &str) -> CommandOutput {
+    let dir = TestDir::empty().file("s.toml", scenario);
+    dir.edgelag(&format!("run s.toml {options}")).run()
 }
 
 /// The solved value of each series.
-fn solved(scenario: &str, options: &str) -> Vec<f64> {
+fn solve(scenario: &str, options: &str) -> Vec<f64> {
     let results = run(scenario, &format!("{options} --format json"))
         .exits(0)
         .json();
-    let all = results["solved"].as_array().unwrap().iter();
-    all.map(|it| it["value"].as_f64().unwrap()).collect()
+    let solutions = results["solved"].as_array().unwrap().iter();
+    solutions
+        .map(|solution| solution["value"].as_f64().unwrap())
+        .collect()
 }
 
 /// The lines between the word "Summary" and the table.
-fn summary(ran: &Ran) -> String {
-    let text = ran.stdout();
+fn summary(output: &CommandOutput) -> String {
+    let text = output.stdout();
     let lines = text.lines().skip(3).take_while(|line| !line.is_empty());
     lines.map(str::trim).collect::<Vec<_>>().join(" ")
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_longest_ttl_agrees_with_the_closed_form() {
-    let ttl = solved(
+fn max_ttl_matches_closed_form() {
+    let ttl = solve(
         TTL,
         "--require stale_rate<15.63% --maximize ttl --effort 0.1",
     )[0];
@@ -65,40 +67,44 @@ fn the_longest_ttl_agrees_with_the_closed_form() {
 }
 
 #[test]
-fn the_fewest_servers_are_exact() {
-    let ran = run(QUEUE, "--minimize concurrency").exits(0);
+fn min_concurrency_is_exact() {
+    let output = run(QUEUE, "--minimize concurrency").exits(0);
     let expected = "Lowest concurrency that passes: 9 8 fails: utilization in Washington 75%";
-    assert!(summary(&ran).starts_with(expected), "{}", ran.stdout());
+    assert!(
+        summary(&output).starts_with(expected),
+        "{}",
+        output.stdout()
+    );
 }
 
 /// Each server carries 70 reads/s.
 #[test]
 #[ignore = "slow"]
-fn each_case_of_a_sweep_is_solved() {
-    let found = solved(
+fn solves_each_sweep_point() {
+    let factors = solve(
         QUEUE,
         "--maximize traffic --vary concurrency=5,20 --effort 0.1",
     );
-    for (found, servers) in found.into_iter().zip([5.0, 20.0]) {
-        let share = found * 600.0 / (70.0 * servers);
-        assert!((0.95..=1.005).contains(&share), "{servers}: {found}");
+    for (factor, servers) in factors.into_iter().zip([5.0, 20.0]) {
+        let ratio = factor * 600.0 / (70.0 * servers);
+        assert!((0.95..=1.005).contains(&ratio), "{servers}: {factor}");
     }
 }
 
 /// The load keeps 12 slow or 6 fast servers busy. Divided by 70%, that is 17.1 and 8.6.
 #[test]
-fn each_variant_is_solved() {
+fn solves_each_variant() {
     let variants = "[variant.slow]\nservice = '20ms'\n[variant.fast]\n";
-    let found = solved(
+    let solutions = solve(
         &format!("{QUEUE}{variants}"),
         "--minimize concurrency --trials 4",
     );
-    assert_eq!(found, [18.0, 9.0]);
+    assert_eq!(solutions, [18.0, 9.0]);
 }
 
 /// A write reaches FRA after the lag of 2 s and half a round trip: 2.05 s.
 #[test]
-fn a_wait_is_solved_without_the_cached_miss_that_it_prevents() {
+fn min_wait_excludes_negative_cache_ttl() {
     let upload = r#"require = ["flow_failures < 1%"]
         minimize = "after"
         duration = "10min"
@@ -113,21 +119,21 @@ fn a_wait_is_solved_without_the_cached_miss_that_it_prevents() {
         arrivals.poisson = "1/s"
         steps = [{ write = "files" }, { read = "files", at = "FRA", after = "0s" }]
     "#;
-    let wait = solved(upload, "--set start=cold")[0];
+    let wait = solve(upload, "--set start=cold")[0];
     assert!((2.05..2.1).contains(&wait), "{wait}");
 }
 
 #[test]
-fn the_limits_of_a_preset_hold() {
+fn search_respects_preset_limits() {
     let on_preset = TTL.replace(
         "replicas = [\"IAD\"]\ncache.edge.ttl = \"60s\"",
         "system = 'workers-kv'",
     );
-    let ran = run(
+    let output = run(
         &on_preset,
         "--require stale_rate<1% --maximize ttl --trials 4 --duration 10min",
     );
-    let summary = summary(&ran.exits(1));
+    let summary = summary(&output.exits(1));
     assert!(
         summary.starts_with("FAIL: no tested value of TTL from 30 s to"),
         "{summary}"
@@ -136,29 +142,29 @@ fn the_limits_of_a_preset_hold() {
 }
 
 #[test]
-fn a_search_says_if_nothing_passes_or_everything_does() {
+fn search_reports_when_all_or_no_values_pass() {
     let options = "--minimize concurrency --trials 4 --require";
-    let ran = run(QUEUE, &format!("{options} read.p50<5ms")).exits(1);
+    let output = run(QUEUE, &format!("{options} read.p50<5ms")).exits(1);
     assert!(
-        summary(&ran).starts_with("FAIL: no tested value of concurrency"),
+        summary(&output).starts_with("FAIL: no tested value of concurrency"),
         "{}",
-        ran.stdout()
+        output.stdout()
     );
 
-    let ran = run(QUEUE, "--maximize concurrency --trials 4").exits(0);
+    let output = run(QUEUE, "--maximize concurrency --trials 4").exits(0);
     assert!(
-        summary(&ran).starts_with("No limit found"),
+        summary(&output).starts_with("No limit found"),
         "{}",
-        ran.stdout()
+        output.stdout()
     );
 }
 
 /// By hand: 6 busy servers are 67% of 9, and a backup that lags by 3 s has each write after 3 s.
 #[test]
 #[ignore = "slow"]
-fn a_count_or_a_time_needs_no_first_guess() {
+fn counts_and_durations_need_no_initial_guess() {
     assert_eq!(
-        solved(
+        solve(
             &QUEUE.replace("concurrency = 20", ""),
             "--minimize concurrency"
         ),
@@ -170,13 +176,13 @@ fn a_count_or_a_time_needs_no_first_guess() {
         network.rtt.constant = '0s'
         namespace.kv = { keys = 1000, replicas = ['IAD', 'FRA'], replication.primary-backup = { lag = '3s', read_from = 'random-backup' } }
         client.users = { at = 'FRA', arrivals.poisson = '1/s', steps = [{ write = 'kv' }, { read = 'kv' }] }"};
-    let wait = solved(scenario, "--minimize steps.2.after")[0];
+    let wait = solve(scenario, "--minimize steps.2.after")[0];
     assert!((3.0..=3.06).contains(&wait), "{wait}");
 }
 
 #[test]
-fn questions_that_cannot_be_searched_are_refused() {
-    let folder = Folder::empty().file("s.toml", QUEUE);
+fn rejects_invalid_searches() {
+    let dir = TestDir::empty().file("s.toml", QUEUE);
     let mut messages = Transcript::default();
     for options in [
         "--minimize concurrency --set require=[]",
@@ -186,8 +192,8 @@ fn questions_that_cannot_be_searched_are_refused() {
         "--minimize seed",
         "--minimize concurrency --trials 4 --shard 1/2",
     ] {
-        let ran = folder.edgelag(&format!("run s.toml {options}")).run();
-        ran.exits(2).add_stderr_to(&mut messages, options);
+        let output = dir.edgelag(&format!("run s.toml {options}")).run();
+        output.exits(2).add_stderr_to(&mut messages, options);
     }
     messages.assert_eq(stored(
         "solve/questions_that_cannot_be_searched_are_refused",
@@ -195,37 +201,39 @@ fn questions_that_cannot_be_searched_are_refused() {
 }
 
 #[test]
-fn the_library_finds_the_same_value() {
+fn library_finds_same_solution() {
     let options = Options::new().minimize("concurrency").trials(4);
     let results = edgelag::run(QUEUE, &options).unwrap();
 
-    let solved = &results.solved()[0];
-    assert_eq!(solved.status, Status::Pass);
-    assert_eq!((solved.value, solved.next_value), (Some(9.0), Some(8.0)));
+    let solution = &results.solved()[0];
+    assert_eq!(solution.status, Status::Pass);
+    assert_eq!(
+        (solution.value, solution.next_value),
+        (Some(9.0), Some(8.0))
+    );
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_search_resumes_with_the_same_results() {
+fn interrupted_search_resumes_with_same_results() {
     let command = "run s.toml --require stale_rate<15.63% --maximize ttl --effort 0.1 -o";
-    let folder = Folder::empty().file("s.toml", TTL);
-    folder
-        .edgelag(&format!("{command} whole --threads 1"))
+    let dir = TestDir::empty().file("s.toml", TTL);
+    dir.edgelag(&format!("{command} whole --threads 1"))
         .run()
         .exits(0);
 
-    let resumed = || folder.edgelag(&format!("{command} resumed"));
-    interrupted(resumed, "-INT", "rerun the command to resume");
-    folder.edgelag("report resumed -o partial").run().exits(5);
+    let resumed = || dir.edgelag(&format!("{command} resumed"));
+    run_and_interrupt(resumed, "-INT", "rerun the command to resume");
+    dir.edgelag("report resumed -o partial").run().exits(5);
     resumed().run().exits(0);
-    assert!(folder.results("whole") == folder.results("resumed"));
+    assert!(dir.results("whole") == dir.results("resumed"));
 }
 
 /// Each location has a region of its own, so only that placement has no read that leaves its
 /// location.
 #[test]
 #[ignore = "slow"]
-fn the_placement_among_all_regions_of_a_provider_is_found() {
+fn finds_best_placement_among_provider_regions() {
     let scenario = indoc! {r#"
         minimize = 'read{location="each"}.p50'
         duration = "20s"
@@ -247,7 +255,7 @@ fn the_placement_among_all_regions_of_a_provider_is_found() {
 
 /// Without `concurrency`, no traffic level has a utilization.
 #[test]
-fn a_search_that_cannot_pass_is_rejected_before_it_runs() {
+fn rejects_uncheckable_threshold_before_search() {
     let error = run(TTL, "--require utilization<80% --maximize traffic")
         .exits(2)
         .stderr();

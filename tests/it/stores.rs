@@ -6,43 +6,43 @@ use indoc::{formatdoc, indoc};
 
 use edgelag_model::case::Case;
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
-use edgelag_sim::counters::NamespaceTally;
+use edgelag_sim::counters::NamespaceCounters;
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{History, record_trial};
-use edgelag_test_support::exported_history::{self, Row};
+use edgelag_test_support::exported_history::{self, HistoryRow};
 use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Scenarios};
 use edgelag_test_support::lab::{
     agrees_within, count_stale, first_history, load, reads, run, trial,
 };
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 use crate::why::fixes::Fixes;
 
 /// The output of a command for a scenario, on one line.
 #[track_caller]
-fn said(text: &str, command: &str, options: &str) -> String {
-    let folder = Folder::empty().file("s.toml", text);
-    let ran = folder.edgelag(&format!("{command} s.toml {options}")).run();
-    let words = ran.exits(0).stdout();
-    words.split_whitespace().collect::<Vec<_>>().join(" ")
+fn run_command(text: &str, command: &str, options: &str) -> String {
+    let dir = TestDir::empty().file("s.toml", text);
+    let output = dir.edgelag(&format!("{command} s.toml {options}")).run();
+    let stdout = output.exits(0).stdout();
+    stdout.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[track_caller]
-fn assert_says(text: &str, words: &str) {
-    assert!(text.contains(words), "no `{words}` in: {text}");
+fn assert_contains(text: &str, needle: &str) {
+    assert!(text.contains(needle), "no `{needle}` in: {text}");
 }
 
-fn stale_reads(tally: &NamespaceTally) -> u64 {
-    let (_, stale) = count_stale(tally);
+fn stale_reads(counters: &NamespaceCounters) -> u64 {
+    let (_, stale) = count_stale(counters);
     stale
 }
 
-fn with_cause(tally: &NamespaceTally, cause: Cause) -> u64 {
-    tally.all.causes[cause as usize]
+fn cause_count(counters: &NamespaceCounters, cause: Cause) -> u64 {
+    counters.all.causes[cause as usize]
 }
 
 /// A strict quorum of three nodes, each of which writes once a second to one of ten keys.
-fn wrong_clock(error: &str) -> String {
+fn clock_skew_scenario(error: &str) -> String {
     formatdoc! {"
         trials = 20
         duration = '600s'
@@ -76,68 +76,68 @@ fn wrong_clock(error: &str) -> String {
 /// 10 ms: together less than 0.001. Of 36,000 writes, four standard errors are 8% of the share.
 #[test]
 #[ignore = "slow"]
-fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
+fn clock_skew_write_loss_matches_closed_form() {
     for (error, expected) in [("ahead = '2s'", 0.120_846), ("behind = '3s'", 0.150_396)] {
-        let found = run(&wrong_clock(error));
+        let results = run(&clock_skew_scenario(error));
 
-        for (what, share) in [
-            ("lost", found.write("lost_writes", "rate")),
-            ("superseded", found.write("superseded_writes", "rate")),
-            ("read-backs", found.missed_own_writes()),
+        for (label, rate) in [
+            ("lost", results.write("lost_writes", "rate")),
+            ("superseded", results.write("superseded_writes", "rate")),
+            ("read-backs", results.missed_own_writes()),
             (
                 "own writes",
-                found.read("read_your_writes_violations", "rate"),
+                results.read("read_your_writes_violations", "rate"),
             ),
-            ("stale", found.read("stale_rate", "rate")),
+            ("stale", results.read("stale_rate", "rate")),
         ] {
-            agrees_within(0.08, what, share, expected, 0.001);
+            agrees_within(0.08, label, rate, expected, 0.001);
         }
-        let mut others =
-            found.each(|tally| stale_reads(tally) - with_cause(tally, Cause::WrongClock));
-        assert!(others.all(|count| count == 0));
+        let mut other_cause_counts = results
+            .per_trial(|counters| stale_reads(counters) - cause_count(counters, Cause::WrongClock));
+        assert!(other_cause_counts.all(|count| count == 0));
     }
 }
 
 #[test]
-fn the_summary_begins_with_the_writes_that_a_wrong_clock_discards() {
-    let summary = said(&wrong_clock("ahead = '2s'"), "run", "--trials 5");
+fn summary_leads_with_writes_lost_to_clock_skew() {
+    let summary = run_command(&clock_skew_scenario("ahead = '2s'"), "run", "--trials 5");
     // That's 12% of the 1,800 writes in a trial, and the losses go on until its end.
-    assert_says(&summary, "Summary ≥220 acknowledged writes are lost");
-    assert_says(&summary, "clock skew");
+    assert_contains(&summary, "Summary ≥220 acknowledged writes are lost");
+    assert_contains(&summary, "clock skew");
 }
 
 /// With right clocks and round trips of 200 ms, many writes overlap, and one of them wins.
 #[test]
-fn concurrent_writes_of_which_one_wins_are_no_loss() {
-    let text = wrong_clock("ahead = '20ms'")
+fn concurrent_writes_are_not_lost() {
+    let text = clock_skew_scenario("ahead = '20ms'")
         .replace("'1ms'", "'200ms'")
         .replace("count = 10", "count = 1");
-    let tally = &trial(&text).namespaces[0];
+    let counters = &trial(&text).namespaces[0];
 
-    assert!(tally.commits > 1_500);
-    assert_eq!(tally.lost_writes, 0);
-    assert_eq!(stale_reads(tally), 0);
+    assert!(counters.commits > 1_500);
+    assert_eq!(counters.lost_writes, 0);
+    assert_eq!(stale_reads(counters), 0);
 }
 
 /// The writes of an exported history that began after one with a later time stamp had committed.
-fn superseded(writes: &[&Row]) -> Vec<Row> {
-    let mut found = Vec::new();
+fn superseded_writes(writes: &[&HistoryRow]) -> Vec<HistoryRow> {
+    let mut superseded = Vec::new();
     for &write in writes {
         let is_superseded = writes
             .iter()
             .any(|other| other.end < Some(write.start) && other.version > write.version);
         if is_superseded {
-            found.push(write.clone());
+            superseded.push(write.clone());
         }
     }
-    found
+    superseded
 }
 
 /// Counts in the exported history, by the definitions. A read is surely stale if a write began
 /// after the commit of its version, and had committed when the read began.
 #[test]
 #[ignore = "slow"]
-fn discarded_writes_agree_with_the_exported_history() {
+fn lost_writes_match_exported_history() {
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES])
         .never(Feature::Bounds)
@@ -156,29 +156,41 @@ fn discarded_writes_agree_with_the_exported_history() {
         // Every write in the history must be measured.
         let mut case = sample.case().clone();
         case.namespaces[0].cooldown = edgelag_base::Duration::ZERO;
-        let (observations, history) = record_trial(&case, 0).expect("nothing waits");
-        let all = rows(&case, &history, WriteEnd::Commit);
+        let (result, history) = record_trial(&case, 0).expect("nothing waits");
+        let all_rows = exported_rows(&case, &history, WriteEnd::Commit);
 
-        let mut writes: BTreeMap<&str, Vec<&Row>> = BTreeMap::new();
-        for write in all.iter().filter(|row| row.ok && !row.reads()) {
+        let mut writes: BTreeMap<&str, Vec<&HistoryRow>> = BTreeMap::new();
+        for write in all_rows.iter().filter(|row| row.ok && !row.is_read()) {
             writes.entry(&write.key).or_default().push(write);
         }
-        let lost: usize = writes.values().map(|of_key| superseded(of_key).len()).sum();
-        assert_eq!(observations.namespaces[0].lost_writes, lost as u64);
+        let lost: usize = writes
+            .values()
+            .map(|key_writes| superseded_writes(key_writes).len())
+            .sum();
+        assert_eq!(result.namespaces[0].lost_writes, lost as u64);
         discarded += lost;
 
-        for read in all.iter().filter(|row| row.ok && row.reads()) {
-            let of_key = writes.get(read.key.as_str()).map_or(&[][..], Vec::as_slice);
-            let Some(returned) = of_key.iter().find(|write| write.version == read.version) else {
+        for read in all_rows.iter().filter(|row| row.ok && row.is_read()) {
+            let key_writes = writes.get(read.key.as_str()).map_or(&[][..], Vec::as_slice);
+            let Some(returned_write) = key_writes
+                .iter()
+                .find(|write| write.version == read.version)
+            else {
                 continue;
             };
-            let missed: Vec<_> = of_key
+            let missed_writes: Vec<_> = key_writes
                 .iter()
-                .filter(|write| returned.end < Some(write.start) && write.end <= Some(read.start))
+                .filter(|write| {
+                    returned_write.end < Some(write.start) && write.end <= Some(read.start)
+                })
                 .collect();
 
-            assert!(read.behind >= Some(missed.len() as u64), "{read:?}");
-            missed_in_real_time += usize::from(missed.iter().any(|one| one.version < read.version));
+            assert!(read.behind >= Some(missed_writes.len() as u64), "{read:?}");
+            missed_in_real_time += usize::from(
+                missed_writes
+                    .iter()
+                    .any(|write| write.version < read.version),
+            );
         }
     });
 
@@ -190,19 +202,22 @@ fn discarded_writes_agree_with_the_exported_history() {
 
 /// All nodes have each write after 1 ms, so a hybrid clock has seen nearly every stamp.
 #[test]
-fn the_fix_for_a_wrong_clock_is_a_hybrid_one() {
-    let fixes = Fixes::with_options(&wrong_clock("ahead = '2s'"), "--trials 4 --namespace db");
+fn hybrid_clock_fixes_clock_skew() {
+    let fixes = Fixes::with_options(
+        &clock_skew_scenario("ahead = '2s'"),
+        "--trials 4 --namespace db",
+    );
 
     assert_eq!(fixes.json["reads"][0]["cause"], "wrong_clock");
-    assert_says(
+    assert_contains(
         &fixes.json["reads"][0].to_string(),
         "a wrong clock gave the old value a later timestamp",
     );
     fixes.assert_best("hybrid clocks");
-    assert!(fixes.remaining("hybrid clocks", "lost_writes") < 0.01);
+    assert!(fixes.ratio_to_baseline("hybrid clocks", "lost_writes") < 0.01);
 }
 
-fn reads_of_the_past(age: &str, rtt: &str) -> String {
+fn snapshot_read_scenario(age: &str, rtt: &str) -> String {
     formatdoc! {"
         trials = 20
         warmup = '20s'
@@ -224,32 +239,36 @@ fn reads_of_the_past(age: &str, rtt: &str) -> String {
 /// A key gets 0.05 writes a second, so 1 − e^−0.5 = 39.3% of the reads of 10 s ago are stale. None
 /// is stale because of its replica: even one that is further behind waits for that state.
 #[test]
-fn reads_of_the_past_are_a_cause_of_their_own() {
-    let found = run(&reads_of_the_past("10s", "10ms"));
-    let share = found.share(|tally| (with_cause(tally, Cause::PastRead), reads(tally)));
-    agrees_within(0.04, "reads of the past", share, 0.393_469, 0.001);
+fn snapshot_reads_are_distinct_cause() {
+    let results = run(&snapshot_read_scenario("10s", "10ms"));
+    let rate =
+        results.fraction(|counters| (cause_count(counters, Cause::PastRead), reads(counters)));
+    agrees_within(0.04, "reads of the past", rate, 0.393_469, 0.001);
 
     for (age, rtt) in [("10s", "10ms"), ("500ms", "400ms")] {
-        let tally = &trial(&reads_of_the_past(age, rtt)).namespaces[0];
-        assert!(stale_reads(tally) > 0);
-        assert_eq!(with_cause(tally, Cause::PastRead), stale_reads(tally));
+        let counters = &trial(&snapshot_read_scenario(age, rtt)).namespaces[0];
+        assert!(stale_reads(counters) > 0);
+        assert_eq!(
+            cause_count(counters, Cause::PastRead),
+            stale_reads(counters)
+        );
     }
 }
 
 #[test]
-fn the_fix_for_reads_of_the_past_is_the_present() {
-    let text = reads_of_the_past("10s", "10ms");
-    assert_says(
-        &said(&text, "run", "--trials 3"),
+fn disabling_snapshot_reads_fixes_staleness() {
+    let text = snapshot_read_scenario("10s", "10ms");
+    assert_contains(
+        &run_command(&text, "run", "--trials 3"),
         "are stale (snapshot reads)",
     );
 
     let fixes = Fixes::with_options(&text, "--trials 4");
-    assert_says(
+    assert_contains(
         &fixes.json["reads"][0].to_string(),
         "reads use an old snapshot",
     );
-    assert!(fixes.remaining("no historical reads", "stale_rate") == 0.0);
+    assert!(fixes.ratio_to_baseline("no historical reads", "stale_rate") == 0.0);
 }
 
 /// Changes take up to 2 s, and an older one that arrives later replaces a newer one.
@@ -285,29 +304,31 @@ const OVERWRITING: &str = indoc! {"
 /// Every change has arrived 2 s after its commit. So a read that is overdue for longer has hit an
 /// overwritten value, and none does if versions are compared.
 #[test]
-fn an_older_change_that_overwrites_is_a_cause_of_its_own() {
-    for (overwrites, has_any) in [("overwrites = true", true), ("overwrites = false", false)] {
+fn out_of_order_overwrite_is_distinct_cause() {
+    for (overwrites, expect_overwrites) in
+        [("overwrites = true", true), ("overwrites = false", false)]
+    {
         let scenario = load(&OVERWRITING.replace("overwrites = true", overwrites));
         let history = first_history(&scenario.cases[0]);
-        let all = rows(&scenario.cases[0], &history, WriteEnd::Commit);
+        let all_rows = exported_rows(&scenario.cases[0], &history, WriteEnd::Commit);
 
         let mut overwritten = 0;
-        for (row, record) in all.iter().zip(&history.records) {
+        for (row, record) in all_rows.iter().zip(&history.records) {
             let is_overwritten = record.cause() == Some(Cause::Overwritten);
             assert!(
-                is_overwritten || row.overdue <= Some(2_000_000_000),
+                is_overwritten || row.stale_by <= Some(2_000_000_000),
                 "{row:?}"
             );
             overwritten += usize::from(is_overwritten);
         }
-        assert_eq!(overwritten > 0, has_any);
+        assert_eq!(overwritten > 0, expect_overwrites);
     }
 }
 
 /// Changes arrive in the order of their commits, so none replaces a newer one. That holds although
 /// the wrong clock of `a` gives many of them an earlier time stamp than their predecessors.
 #[test]
-fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
+fn in_order_change_with_older_timestamp_is_not_overwrite() {
     let text = indoc! {"
         trials = 1
         duration = '60s'
@@ -340,22 +361,22 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
     "};
     let history = first_history(&load(text).cases[0]);
 
-    let has = |cause| {
+    let has_cause = |cause| {
         history
             .records
             .iter()
             .any(|read| read.cause() == Some(cause))
     };
-    assert!(has(Cause::ChangeStream) && !has(Cause::Overwritten));
+    assert!(has_cause(Cause::ChangeStream) && !has_cause(Cause::Overwritten));
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_fix_for_overwriting_changes_is_to_compare_versions() {
+fn version_check_fixes_out_of_order_overwrites() {
     let fixes = Fixes::with_options(OVERWRITING, "--trials 12 --count 2");
 
     assert_eq!(fixes.json["reads"][1]["cause"], "overwritten");
-    assert_says(
+    assert_contains(
         &fixes.json["reads"][1].to_string(),
         "goes back to an older write",
     );
@@ -363,7 +384,7 @@ fn the_fix_for_overwriting_changes_is_to_compare_versions() {
 }
 
 /// Backups lag by 2 s. The primary p fails at 30 s, and s takes its place at 40 s.
-fn promotion(replicas: &str) -> String {
+fn failover_scenario(replicas: &str) -> String {
     formatdoc! {"
         trials = 2
         duration = '100s'
@@ -392,16 +413,16 @@ fn promotion(replicas: &str) -> String {
 /// The writes of the last 2 s before the outage are only at p, which drops them at the promotion.
 #[test]
 #[ignore = "slow"]
-fn the_story_of_a_write_that_a_promotion_loses() {
-    let text = promotion("['p', 's', 't']");
-    let story = said(&text, "why", "--at 89.876s --location p");
+fn why_explains_write_lost_in_failover() {
+    let text = failover_scenario("['p', 's', 't']");
+    let narrative = run_command(&text, "why", "--at 89.876s --location p");
     for sentence in [
         "a failover loses the write",
         "533 ms Replica in p goes down",
         "10.5 s Replica in p drops the write after a failover",
         "10.5 s Replica in s becomes the primary",
     ] {
-        assert_says(&story, sentence);
+        assert_contains(&narrative, sentence);
     }
 }
 
@@ -409,9 +430,9 @@ fn the_story_of_a_write_that_a_promotion_loses() {
 /// backups and equal lags, both have it. But more writes fail, so the fix isn't called best.
 #[test]
 #[ignore = "slow"]
-fn the_fix_for_lost_writes_is_to_wait_for_a_backup() {
+fn waiting_for_backup_fixes_lost_writes() {
     for replicas in ["['p', 's']", "['p', 's', 't']"] {
-        let fixes = Fixes::with_options(&promotion(replicas), "--trials 8");
+        let fixes = Fixes::with_options(&failover_scenario(replicas), "--trials 8");
 
         assert_eq!(fixes.get("wait for one backup")["is_best"], false);
         assert!(fixes.value("wait for one backup", "lost_writes") == 0.0);
@@ -419,7 +440,7 @@ fn the_fix_for_lost_writes_is_to_wait_for_a_backup() {
 }
 
 /// Users at a backup read their writes back after 100 ms.
-fn read_backs(policy: &str) -> String {
+fn read_back_scenario(policy: &str) -> String {
     formatdoc! {"
         duration = '60s'
         network.rtt.constant = '2ms'
@@ -441,8 +462,8 @@ fn read_backs(policy: &str) -> String {
 
 /// Each of them makes a read-back find its write. The time at the primary exceeds the lag of 0.8 s.
 #[test]
-fn the_fixes_for_missed_own_writes_are_all_tested() {
-    let fixes = Fixes::with_options(&read_backs("lag = '800ms'"), "--trials 4");
+fn evaluates_all_read_your_writes_fixes() {
+    let fixes = Fixes::with_options(&read_back_scenario("lag = '800ms'"), "--trials 4");
 
     for name in [
         "session token",
@@ -450,19 +471,25 @@ fn the_fixes_for_missed_own_writes_are_all_tested() {
         "lag bounded to",
         "wait for one backup",
     ] {
-        assert!(fixes.remaining(name, "flow_failures") < 0.01, "{name}");
+        assert!(
+            fixes.ratio_to_baseline(name, "flow_failures") < 0.01,
+            "{name}"
+        );
     }
 }
 
 /// The backup acknowledges a write on receipt, and applies it 0.8 s later.
 #[test]
-fn a_write_that_is_received_but_not_applied() {
+fn why_explains_replay_lag() {
     let policy = "mode = 'synchronous', fan_out = 'log', replay_lag = '800ms', \
                   read_from = 'random-backup'";
-    let fixes = Fixes::with_options(&read_backs(policy), "--namespace db --trials 4");
+    let fixes = Fixes::with_options(&read_back_scenario(policy), "--namespace db --trials 4");
 
-    let story = fixes.json["reads"][0].to_string();
-    assert_says(&story, "Replica in s logs the write without applying it");
+    let narrative = fixes.json["reads"][0].to_string();
+    assert_contains(
+        &narrative,
+        "Replica in s logs the write without applying it",
+    );
     assert!(fixes.value("wait until all replicas have applied", "stale_rate") == 0.0);
 }
 
@@ -470,9 +497,9 @@ fn a_write_that_is_received_but_not_applied() {
 /// in these 40 s, or in 1 s if it is fenced by then.
 #[test]
 #[ignore = "slow"]
-fn the_fix_for_a_split_brain_is_to_fence() {
+fn fencing_fixes_split_brain() {
     let outage = "[fault.outage]\nwhat.replica-down.at = 'p'\nstart = '30s'\nfor = '30s'";
-    let text = promotion("['p', 's', 't']")
+    let text = failover_scenario("['p', 's', 't']")
         .replace(outage, "")
         .replace("replication.primary-backup.lag = '2s'", "")
         + indoc! {"
@@ -484,24 +511,24 @@ fn the_fix_for_a_split_brain_is_to_fence() {
 
     let fixes = Fixes::with_options(&text, "--trials 8");
     assert_eq!(fixes.json["reads"][0]["cause"], "promotion");
-    assert!(fixes.remaining("fence after 1 s", "lost_writes") < 0.1);
+    assert!(fixes.ratio_to_baseline("fence after 1 s", "lost_writes") < 0.1);
 
-    let mut stories = (55..59).map(|second| {
-        said(
+    let mut narratives = (55..59).map(|second| {
+        run_command(
             &text,
             "why",
             &format!("--location s --at {second}s --trials 4"),
         )
     });
-    assert!(stories.any(|story| {
-        story
+    assert!(narratives.any(|narrative| {
+        narrative
             .split_once("s becomes the primary")
             .is_some_and(|(_, later)| later.contains("Writer in p writes"))
     }));
 }
 
 /// The rows of a history. Writes end with the response to their client or with their commit.
-fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
+fn exported_rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<HistoryRow> {
     let mut bytes = Vec::new();
     write_history(
         &mut bytes,

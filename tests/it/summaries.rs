@@ -10,19 +10,19 @@ use edgelag_report::{RunSummary, TableCell, TableRow};
 use edgelag_test_support::fixtures::workloads::FEW_KEYS;
 use edgelag_test_support::scenario_text::SMALL;
 
-use crate::edgelag::{Folder, Ran};
+use crate::edgelag::{CommandOutput, TestDir};
 
 /// The summary that `run.json` stores in the results folder `out`.
-pub(crate) fn stored_summary(folder: &Folder) -> RunSummary {
-    let mut manifest = folder.json("out/run.json");
+pub(crate) fn stored_summary(dir: &TestDir) -> RunSummary {
+    let mut manifest = dir.json("out/run.json");
     serde_json::from_value(manifest["summary"].take()).expect("a run has a summary")
 }
 
 /// The terminal and the page show the summary of `run.json`.
 #[track_caller]
-pub(crate) fn assert_one_summary(folder: &Folder, ran: &Ran) {
-    let summary = stored_summary(folder);
-    let terminal = ran.stdout();
+pub(crate) fn assert_summaries_match(dir: &TestDir, output: &CommandOutput) {
+    let summary = stored_summary(dir);
+    let terminal = output.stdout();
     assert!(
         terminal.starts_with(&summary.to_text(&[])),
         "{terminal}\n{summary:#?}"
@@ -34,7 +34,7 @@ pub(crate) fn assert_one_summary(folder: &Folder, ran: &Ran) {
         texts.extend(row.cells.iter().map(TableCell::marked_text));
     }
 
-    let page = crate::report::page::words(&folder.text("out/report.html"));
+    let page = crate::report::page::plain_text(&dir.text("out/report.html"));
     for text in texts {
         assert!(page.contains(&text), "the page lacks this: {text}");
     }
@@ -42,64 +42,66 @@ pub(crate) fn assert_one_summary(folder: &Folder, ran: &Ran) {
 
 /// Runs a scenario, and returns its summary.
 #[track_caller]
-pub(crate) fn summary_of(scenario: &str, options: &str, exit_code: i32) -> RunSummary {
-    let folder = Folder::empty().file("s.toml", scenario);
-    let ran = folder
+pub(crate) fn run_summary(scenario: &str, options: &str, exit_code: i32) -> RunSummary {
+    let dir = TestDir::empty().file("s.toml", scenario);
+    let output = dir
         .edgelag(&format!("run s.toml -o out {options}"))
         .run()
         .exits(exit_code);
 
-    assert_one_summary(&folder, &ran);
-    stored_summary(&folder)
+    assert_summaries_match(&dir, &output);
+    stored_summary(&dir)
 }
 
 /// The number that follows `before` in a sentence.
 #[track_caller]
-pub(crate) fn number_after(sentence: &str, before: &str) -> f64 {
-    let Some((_, rest)) = sentence.split_once(before) else {
-        panic!("no `{before}` in: {sentence}");
+pub(crate) fn number_after(sentence: &str, prefix: &str) -> f64 {
+    let Some((_, rest)) = sentence.split_once(prefix) else {
+        panic!("no `{prefix}` in: {sentence}");
     };
     let digits = rest.split(|c: char| !c.is_ascii_digit() && c != '.').next();
-    digits.and_then(|it| it.parse().ok()).expect(sentence)
+    digits.and_then(|line| line.parse().ok()).expect(sentence)
 }
 
 /// The text of a cell, by the name of its row and the start of its heading.
 #[track_caller]
 pub(crate) fn cell<'s>(summary: &'s RunSummary, row: &str, heading: &str) -> &'s str {
-    let found = summary.tables.iter().find_map(|table| {
+    let text = summary.tables.iter().find_map(|table| {
         let column = table
             .columns
             .iter()
-            .position(|it| it.heading.starts_with(heading))?;
-        Some(&table.rows.iter().find(|it| it.name == row)?.cells[column].text)
+            .position(|line| line.heading.starts_with(heading))?;
+        Some(&table.rows.iter().find(|line| line.name == row)?.cells[column].text)
     });
-    found.unwrap_or_else(|| panic!("no `{row}` under `{heading}`:\n{}", summary.to_text(&[])))
+    text.unwrap_or_else(|| panic!("no `{row}` under `{heading}`:\n{}", summary.to_text(&[])))
 }
 
 /// The first line of the setup that has this label.
 #[track_caller]
 pub(crate) fn setup<'s>(summary: &'s RunSummary, label: &str) -> &'s str {
     let mut facts = summary.setup.iter();
-    facts.find(|it| it.label == label).map_or("", |it| &it.text)
+    facts
+        .find(|line| line.label == label)
+        .map_or("", |line| &line.text)
 }
 
 /// By hand: a change waits for three timers of 30 s, so at most 90 s. It waits 45 s on average, and
 /// each key changes every 600 s, so about 7% of the reads are stale.
 #[test]
-fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
-    let summary = summary_of(include_str!("summaries/registry.toml"), "--trials 5", 0);
+fn summary_focuses_on_namespace_with_reads() {
+    let summary = run_summary(include_str!("summaries/registry.toml"), "--trials 5", 0);
     let first = &summary.lines[0];
 
     assert!((4.0..11.0).contains(&number_after(first, "")), "{first}");
-    let longest = number_after(first, " are stale (change stream lag), for up to ");
-    assert!((45.0..=90.1).contains(&longest), "{first}");
+    let max_staleness = number_after(first, " are stale (change stream lag), for up to ");
+    assert!((45.0..=90.1).contains(&max_staleness), "{first}");
 }
 
 /// The maximum of Workers KV is about its TTL of 60 s. CockroachDB is never stale.
 #[test]
 #[ignore = "slow"]
-fn a_maximum_does_not_tie_with_the_best() {
-    let summary = summary_of(
+fn nonzero_max_staleness_does_not_tie_with_best() {
+    let summary = run_summary(
         include_str!("summaries/three-systems.toml"),
         "--minimize staleness.max --duration 130s",
         0,
@@ -120,12 +122,12 @@ fn a_maximum_does_not_tie_with_the_best() {
 /// to their end. DynamoDB lags by about a second.
 #[test]
 #[ignore = "slow"]
-fn the_slowest_system_misses_the_threshold_although_the_run_is_short() {
+fn slowest_system_fails_threshold_in_short_run() {
     let scenario = format!(
         "require = ['staleness.p99 < 5s']\n{}",
         include_str!("summaries/three-systems.toml")
     );
-    let summary = summary_of(&scenario, "", 1);
+    let summary = run_summary(&scenario, "", 1);
 
     let lines = summary.lines.clone();
     assert_eq!(
@@ -137,9 +139,9 @@ fn the_slowest_system_misses_the_threshold_although_the_run_is_short() {
 }
 
 #[test]
-fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
-    let folder = Folder::empty().file("s.toml", include_str!("summaries/own-writes.toml"));
-    let error = folder
+fn unexercised_guarantee_does_not_pass() {
+    let dir = TestDir::empty().file("s.toml", include_str!("summaries/own-writes.toml"));
+    let error = dir
         .edgelag("run s.toml --require flow_failures.read_your_writes==0")
         .run()
         .exits(2)
@@ -148,7 +150,7 @@ fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
 }
 
 /// The greatest p99 of reads in the first table, in milliseconds.
-fn slowest_reads(summary: &RunSummary) -> f64 {
+fn max_read_p99(summary: &RunSummary) -> f64 {
     let table = &summary.tables[0];
     let p99 = table
         .columns
@@ -167,21 +169,21 @@ fn slowest_reads(summary: &RunSummary) -> f64 {
 /// Reads from Tokyo cross an ocean only with Cassandra. In the same regions they do with neither.
 #[test]
 #[ignore = "slow"]
-fn systems_in_different_regions_are_said_to_be_so() {
+fn setup_flags_differing_replica_locations() {
     let scenario = include_str!("summaries/regions.toml");
-    let summary = summary_of(scenario, "--show read.p99", 0);
+    let summary = run_summary(scenario, "--show read.p99", 0);
     assert!(setup(&summary, "System").contains("replica locations differ"));
-    assert!(slowest_reads(&summary) > 100.0, "{summary:#?}");
+    assert!(max_read_p99(&summary) > 100.0, "{summary:#?}");
 
-    let summary = summary_of(scenario, "--show read.p99 --regions IAD,FRA,NRT", 0);
-    assert!(slowest_reads(&summary) < 30.0, "{summary:#?}");
+    let summary = run_summary(scenario, "--show read.p99 --regions IAD,FRA,NRT", 0);
+    assert!(max_read_p99(&summary) < 30.0, "{summary:#?}");
 }
 
 /// Workers KV accepts no TTL below 30 s, and with that TTL values stay old for about 30 s.
 #[test]
 #[ignore = "slow"]
-fn a_setting_that_the_system_forbids_meets_no_threshold() {
-    let summary = summary_of(include_str!("summaries/short-ttl.toml"), "", 1);
+fn forbidden_setting_never_passes() {
+    let summary = run_summary(include_str!("summaries/short-ttl.toml"), "", 1);
     let lines = &summary.lines;
 
     assert_eq!(lines[0], "FAIL: none of the 2 cases passes");
@@ -198,8 +200,8 @@ fn a_setting_that_the_system_forbids_meets_no_threshold() {
 /// Light in fibre needs 170 ms for the 17,000 km from Sydney to Paris and back, and as long between
 /// London and Melbourne.
 #[test]
-fn the_closest_placement_is_checked_by_its_worst_city() {
-    let lines = summary_of(include_str!("summaries/worst-city.toml"), "", 1).lines;
+fn closest_placement_reports_worst_city() {
+    let lines = run_summary(include_str!("summaries/worst-city.toml"), "", 1).lines;
 
     assert_eq!(lines[0], "FAIL: none of the 2 cases passes");
     assert!(
@@ -212,7 +214,7 @@ fn the_closest_placement_is_checked_by_its_worst_city() {
 /// standard deviations of 6,000 writes are 1.8 points.
 #[test]
 fn lost_writes_come_first() {
-    let lines = summary_of(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
+    let lines = run_summary(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
     assert!(
         lines[0].ends_with(" acknowledged writes are lost")
             && (560.0..=640.0).contains(&number_after(&lines[0], "")),
@@ -224,17 +226,17 @@ fn lost_writes_come_first() {
 /// longer TTLs with wide intervals.
 #[test]
 #[ignore = "slow"]
-fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
+fn eliminated_case_does_not_tie_with_winner() {
     let options = "--vary ttl=5s,6s,7s --minimize stale_rate --trials 16";
-    let first = &summary_of(FEW_KEYS, options, 0).lines[0];
+    let first = &run_summary(FEW_KEYS, options, 0).lines[0];
     assert!(first.contains(": TTL 5 s ("), "{first}");
 }
 
 /// Two trials of a few seconds show the stale reads of neither TTL precisely.
 #[test]
-fn cases_that_the_trials_cannot_separate_are_both_the_best() {
+fn indistinguishable_cases_tie() {
     let options = "--vary ttl=1s,2s --minimize stale_rate --trials 2 --duration 10s";
-    let summary = summary_of(FEW_KEYS, options, 0);
+    let summary = run_summary(FEW_KEYS, options, 0);
 
     let first = &summary.lines[0];
     assert!(first.contains(": TTL 1 s or TTL 2 s ("), "{first}");
@@ -242,16 +244,16 @@ fn cases_that_the_trials_cannot_separate_are_both_the_best() {
 
 /// Old values last for about the TTL. The order of the values on the command line does not matter.
 #[test]
-fn the_values_that_meet_a_threshold_are_named_even_if_they_are_many() {
+fn many_passing_values_are_shown_as_range() {
     let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require staleness.max<10s";
-    let lines = summary_of(FEW_KEYS, options, 1).lines;
+    let lines = run_summary(FEW_KEYS, options, 1).lines;
     assert_eq!(lines[0], "FAIL: 6 of 7 cases pass: TTL 1 s to 6 s");
 }
 
 /// 200,000 reads a second of 1 ms keep 200 servers busy: 95% of 210, and 83% of 240.
 #[test]
 #[ignore = "slow"]
-fn the_numbers_of_servers_that_suffice_are_named() {
+fn lists_passing_concurrency_values() {
     let scenario = indoc! {"
         duration = '1min'
         trials = 3
@@ -272,27 +274,27 @@ fn the_numbers_of_servers_that_suffice_are_named() {
 
     let options = "--vary concurrency=210,240,300 --require utilization<90%";
     assert_eq!(
-        summary_of(scenario, options, 1).lines[0],
+        run_summary(scenario, options, 1).lines[0],
         "FAIL: 2 of 3 cases pass: concurrency 240 and concurrency 300"
     );
 }
 
 #[test]
-fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
-    let users = |scenario: &str| setup(&summary_of(scenario, "", 0), "Traffic").to_owned();
+fn diurnal_rate_is_not_shown_as_constant() {
+    let traffic_line = |scenario: &str| setup(&run_summary(scenario, "", 0), "Traffic").to_owned();
     let day = "day.sine = { peak = '20h', night = 0.2 }\narrivals.poisson";
 
-    let line = users(&SMALL.replace("arrivals.poisson", day));
+    let line = traffic_line(&SMALL.replace("arrivals.poisson", day));
     assert!(line.contains("follows the time of day"), "{line}");
-    assert!(!users(SMALL).contains("day"));
+    assert!(!traffic_line(SMALL).contains("day"));
 }
 
 /// Nothing limits how long a value stays in these caches.
 #[test]
 #[ignore = "slow"]
-fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
+fn censored_objective_is_reported_as_unknown() {
     let options = "--set ttl=never --vary keys=5,6 --minimize staleness.max";
-    let lines = summary_of(FEW_KEYS, options, 0).lines;
+    let lines = run_summary(FEW_KEYS, options, 0).lines;
     assert_eq!(
         lines[0],
         "Not ranked, max staleness unknown: keys 5 and keys 6"
@@ -302,7 +304,7 @@ fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
 /// Workers KV has stale reads and etcd has none, but Workers KV allows no TTL below 30 s.
 #[test]
 #[ignore = "slow"]
-fn a_forbidden_case_is_not_said_to_equal_the_others() {
+fn forbidden_case_does_not_tie_with_others() {
     let scenario = indoc! {"
         duration = '2min'
         namespace.kv.keys = 50
@@ -310,7 +312,7 @@ fn a_forbidden_case_is_not_said_to_equal_the_others() {
         variant.workers-kv = { system = 'workers-kv', ttl = '15s' }
         variant.etcd.system = 'etcd'
     "};
-    let summary = summary_of(scenario, "--trials 3", 0);
+    let summary = run_summary(scenario, "--trials 3", 0);
     let lines = &summary.lines;
     assert!(
         lines[0].starts_with("Workers KV: the system does not allow "),
@@ -324,7 +326,7 @@ fn a_forbidden_case_is_not_said_to_equal_the_others() {
 
 /// A user who waits for a timeout fails once, while an open loop would have asked many times.
 #[test]
-fn users_who_wait_show_a_fault_in_their_throughput() {
+fn closed_loop_throughput_reveals_fault() {
     let closed = SMALL.replace(
         r#"arrivals.poisson = "40/s""#,
         r#"arrivals.closed = { clients = 4, think = "100ms" }"#,
@@ -334,7 +336,7 @@ fn users_who_wait_show_a_fault_in_their_throughput() {
         what.site-down = { at = 'FRA' }
         start = '5s'
         for = '10s'"};
-    let summary = summary_of(&format!("{closed}{fault}"), "", 0);
+    let summary = run_summary(&format!("{closed}{fault}"), "", 0);
     let throughput = |phase| {
         number_after(
             cell(&summary, "Throughput", phase).trim_start_matches('~'),
@@ -346,8 +348,8 @@ fn users_who_wait_show_a_fault_in_their_throughput() {
 
 #[test]
 #[ignore = "slow"]
-fn a_command_without_a_summary_warns_of_what_the_summary_would_say() {
-    let folder = Folder::with_small().file(
+fn commands_without_summary_print_warnings_instead() {
+    let dir = TestDir::with_small().file(
         "s.toml",
         formatdoc! {"
             {SMALL}[site.slow]
@@ -356,7 +358,7 @@ fn a_command_without_a_summary_warns_of_what_the_summary_would_say() {
             service.write = '1s'"},
     );
     let warnings = |command: &str| -> Vec<String> {
-        let messages = folder.edgelag(command).run().stderr();
+        let messages = dir.edgelag(command).run().stderr();
         let lines = messages.lines().filter(|line| line.starts_with("warning:"));
         lines.map(str::to_owned).collect()
     };
@@ -367,8 +369,8 @@ fn a_command_without_a_summary_warns_of_what_the_summary_would_say() {
 
 /// By hand: 50 processes fetch 50 / 110.5 times a second, and one cache behind them 1 / 62 times.
 #[test]
-fn a_shared_cache_is_said_to_relieve_the_origin() {
-    let lines = summary_of(
+fn reports_origin_offload_from_shared_cache() {
+    let lines = run_summary(
         include_str!("summaries/examples/fifty-processes.toml"),
         "",
         0,
@@ -376,7 +378,7 @@ fn a_shared_cache_is_said_to_relieve_the_origin() {
     .lines;
     let line = lines
         .iter()
-        .find(|it| it.starts_with("Origin requests: 0.45/s → "));
+        .find(|line| line.starts_with("Origin requests: 0.45/s → "));
     let factor = number_after(line.expect("there is such a line"), " with shared (");
     assert!((25.0..=31.0).contains(&factor), "{lines:#?}");
 }
@@ -384,24 +386,24 @@ fn a_shared_cache_is_said_to_relieve_the_origin() {
 /// By hand: a value that is written every 10 minutes and expires after 5 is absent half of the
 /// time.
 #[test]
-fn reads_that_find_nothing_are_reported_without_being_asked_for() {
+fn reports_not_found_reads_by_default() {
     let scenario = include_str!("summaries/examples/periodic-job.toml");
-    let lines = summary_of(scenario, "--vary expires=1h,5min", 0).lines;
-    let share = number_after(&lines[0], "Not-found reads: 0% → ");
-    assert!((48.0..=52.0).contains(&share), "{lines:#?}");
+    let lines = run_summary(scenario, "--vary expires=1h,5min", 0).lines;
+    let percent = number_after(&lines[0], "Not-found reads: 0% → ");
+    assert!((48.0..=52.0).contains(&percent), "{lines:#?}");
 }
 
 /// By hand: the second of two replicas is 0.5 ms away, and 35 ms while the near one is down.
 #[test]
-fn latency_is_that_of_the_fault() {
+fn reports_latency_during_fault() {
     let scenario = include_str!("summaries/examples/three-copies.toml");
-    let lines = summary_of(scenario, "", 0).lines;
+    let lines = run_summary(scenario, "", 0).lines;
     assert!(
         lines[1].ends_with(": 0.5 ms → 35 ms during the fault (70× higher)"),
         "{lines:#?}"
     );
 
-    let lines = summary_of(scenario, "--require read.p99<50ms", 0).lines;
+    let lines = run_summary(scenario, "--require read.p99<50ms", 0).lines;
     assert_eq!(
         lines[0],
         "PASS: read latency p99 during the fault 35 ms (must be < 50 ms)"
@@ -410,13 +412,13 @@ fn latency_is_that_of_the_fault() {
 
 /// By hand: the two of three replicas in Europe are a quorum, and the one in Tokyo is none.
 #[test]
-fn a_partition_is_split_by_side() {
+fn reports_each_partition_side() {
     let scenario = indoc! {"
         trials = 3
         namespace.kv = { keys = 100, replicas = ['FRA', 'AMS', 'NRT'], replication = 'quorum' }
         client.users = { at = { FRA = 99.5, NRT = 0.5 }, reads = '200/s', writes = '1/s' }
         fault.split = { what.partition.at = ['NRT'], for = '20s' }"};
-    let summary = summary_of(scenario, "", 0);
+    let summary = run_summary(scenario, "", 0);
 
     assert_eq!(
         cell(&summary, "Read errors on the Tokyo side", "During"),
@@ -426,20 +428,20 @@ fn a_partition_is_split_by_side() {
         cell(&summary, "Read errors on the Frankfurt side", "During"),
         "none seen"
     );
-    summary_of(scenario, "--require read.error_rate<2%", 0);
-    summary_of(scenario, "--require read.error_rate{location=NRT}<2%", 1);
+    run_summary(scenario, "--require read.error_rate<2%", 0);
+    run_summary(scenario, "--require read.error_rate{location=NRT}<2%", 1);
 }
 
 /// By hand: a quorum takes no writes in Tokyo, and a primary in Tokyo takes none in Frankfurt.
 #[test]
-fn policies_are_compared_by_their_worse_side() {
+fn compares_policies_by_worse_partition_side() {
     let scenario = indoc! {"
         trials = 3
         show = ['write.error_rate']
         namespace.kv = { keys = 100, replicas = ['NRT', 'FRA', 'AMS'], replication = 'quorum' }
         client.users = { at = ['FRA', 'NRT'], writes = '10/s' }
         fault.split = { what.partition.at = ['NRT'], for = '100s' }"};
-    let summary = summary_of(scenario, "--vary replication=quorum,primary-backup", 0);
+    let summary = run_summary(scenario, "--vary replication=quorum,primary-backup", 0);
 
     let line = &summary.lines[0];
     assert!(
@@ -451,7 +453,7 @@ fn policies_are_compared_by_their_worse_side() {
 
 /// The cache makes most reads of the run stale. While it is down, only the lagging backup can.
 #[test]
-fn the_cause_of_stale_reads_is_that_of_their_phase() {
+fn stale_read_cause_matches_phase() {
     let scenario = indoc! {"
         trials = 3
         duration = '10min'
@@ -474,7 +476,7 @@ fn the_cause_of_stale_reads_is_that_of_their_phase() {
         writes = '2/s'"};
     let cause = |label: &str| {
         let options = format!("--require stale_rate{label}<1%");
-        let first = summary_of(scenario, &options, 1).lines.remove(0);
+        let first = run_summary(scenario, &options, 1).lines.remove(0);
         first.split_once("cause: ").expect(&first).1.to_owned()
     };
     assert_eq!(cause(""), "replication lag");
@@ -484,24 +486,24 @@ fn the_cause_of_stale_reads_is_that_of_their_phase() {
 /// By hand: after the restart, each of 1,000 keys is fetched once, at 0.1 reads/s of each. So the
 /// extra requests fall below the usual 1.7/s only after 10 s × ln(100 / 1.7) = 41 s.
 #[test]
-fn recovery_includes_the_refill_of_a_cache() {
+fn recovery_includes_cache_refill() {
     let scenario = indoc! {"
         trials = 3
         duration = '20min'
         namespace.kv = { keys = 1000, replicas = ['IAD'], cache.edge.ttl = '10min' }
         client.users = { at = 'FRA', reads = '100/s', writes = '0/s' }
         fault.restart = { what.site-down = { at = 'FRA', caches_only = true }, start = '5min', for = '10s' }"};
-    let summary = summary_of(scenario, "", 0);
+    let summary = run_summary(scenario, "", 0);
 
     let seconds = number_after(cell(&summary, "Recovery time", "value"), "");
     assert!((20.0..=60.0).contains(&seconds), "{seconds}");
 }
 
 #[test]
-fn the_setup_names_the_command_that_lists_the_assumptions() {
+fn setup_points_to_preset_assumptions() {
     let on_preset = "namespace.kv = { keys = 10, system = 'workers-kv' }\n\
                      client.users = { at = 'FRA', reads = '5/s', writes = '1/min' }";
-    let summary = summary_of(on_preset, "--trials 2", 0);
+    let summary = run_summary(on_preset, "--trials 2", 0);
     assert!(setup(&summary, "System").starts_with("Workers KV · "));
     assert!(setup(&summary, "Assumed").contains("`edgelag list presets workers-kv`"));
 }
@@ -509,7 +511,7 @@ fn the_setup_names_the_command_that_lists_the_assumptions() {
 /// Each metric that `show` names has a row and a label, whatever else is declared about it.
 #[test]
 fn any_metric_can_be_shown() {
-    let summary = summary_of(FEW_KEYS, "--show behind,read.p90 --trials 2", 0);
+    let summary = run_summary(FEW_KEYS, "--show behind,read.p90 --trials 2", 0);
     assert!(
         summary.lines[0].starts_with("Versions behind: "),
         "{summary:#?}"
@@ -520,7 +522,7 @@ fn any_metric_can_be_shown() {
 /// By hand: 8,680 requests a second of 0.4 ms keep four servers 87% busy, however they are bunched.
 #[test]
 #[ignore = "slow"]
-fn bursts_from_a_lag_are_an_assumption_and_no_peak() {
+fn lag_bursts_are_reported_as_assumption_not_peak() {
     let scenario = indoc! {"
         show = ['utilization']
         client.app = { at = 'AMS', reads = '5780/s', writes = '2900/s' }
@@ -536,7 +538,7 @@ fn bursts_from_a_lag_are_an_assumption_and_no_peak() {
         ("--set lag=50ms", false),
         ("--set fan_out=per-key", false),
     ] {
-        let summary = summary_of(scenario, options, 0);
+        let summary = run_summary(scenario, options, 0);
         assert_eq!(setup(&summary, "Assumed").contains("stalls"), has_bursts);
 
         let utilization = number_after(&summary.lines[0], ": ");
@@ -546,7 +548,7 @@ fn bursts_from_a_lag_are_an_assumption_and_no_peak() {
 
 /// By hand: jobs miss their row at the lagging backup, except while it is down.
 #[test]
-fn a_harm_that_a_fault_interrupts_is_reported() {
+fn reports_alert_masked_by_fault() {
     let scenario = indoc! {"
         trials = 3
         namespace.db = { keys = 1000, replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '2s' }
@@ -558,7 +560,7 @@ fn a_harm_that_a_fault_interrupts_is_reported() {
         "--vary lag=1s,2s",
         "--minimize read.p50",
     ] {
-        let text = summary_of(scenario, options, 0).lines.join("\n");
+        let text = run_summary(scenario, options, 0).lines.join("\n");
         assert!(
             text.lines()
                 .any(|line| line.starts_with("Failed flows") && number_after(line, ": ") > 99.0),
@@ -568,8 +570,8 @@ fn a_harm_that_a_fault_interrupts_is_reported() {
 }
 
 #[test]
-fn a_single_case_states_its_objective() {
-    let summary = summary_of(SMALL, "--minimize read.p99", 0);
+fn single_case_reports_objective() {
+    let summary = run_summary(SMALL, "--minimize read.p99", 0);
     assert!(
         summary.lines[0].starts_with("Read latency p99: "),
         "{summary:#?}"
@@ -577,21 +579,21 @@ fn a_single_case_states_its_objective() {
 }
 
 #[test]
-fn junit_has_an_error_if_the_objective_is_unknown() {
+fn unknown_objective_is_junit_error() {
     let scenario = indoc! {"
         trials = 2
         namespace.kv = { keys = 1, replicas = ['IAD'] }
         client.users = { at = 'SIN', reads = '1/s', timeout = '1ms' }"};
-    let folder = Folder::empty().file("s.toml", scenario);
+    let dir = TestDir::empty().file("s.toml", scenario);
     let command = "run s.toml --vary reads=1/s,2/s --minimize read.p99 \
                    --require error_rate>1% --format junit";
-    let text = folder.edgelag(command).run().exits(3).stdout();
+    let text = dir.edgelag(command).run().exits(3).stdout();
     assert!(text.contains(r#"errors="1""#), "{text}");
 }
 
 /// Nobody uses the replica that is down. The slowest of a few reads is no p99.
 #[test]
-fn a_percentile_of_a_few_operations_is_no_difference() {
+fn small_sample_percentile_shows_no_difference() {
     let scenario = indoc! {"
         trials = 2
         show = ['read.p99']
@@ -600,7 +602,7 @@ fn a_percentile_of_a_few_operations_is_no_difference() {
         fault.far = { what.replica-down.at = 'SYD', for = '5s' }"};
 
     for seed in 1..=5 {
-        let line = &summary_of(scenario, &format!("--seed {seed}"), 0).lines[1];
+        let line = &run_summary(scenario, &format!("--seed {seed}"), 0).lines[1];
         assert!(line.ends_with("(no clear difference)"), "{line}");
     }
 }
@@ -609,7 +611,7 @@ fn a_percentile_of_a_few_operations_is_no_difference() {
 /// that take no time leave none.
 #[test]
 #[ignore = "slow"]
-fn a_cure_beats_a_rare_share_that_every_trial_shows() {
+fn zero_stale_rate_beats_small_consistent_rate() {
     let scenario = indoc! {"
         trials = 20
         minimize = 'stale_rate'
@@ -618,6 +620,6 @@ fn a_cure_beats_a_rare_share_that_every_trial_shows() {
         client.users = { at = 'FRA', reads = '10/s', writes = '24/day' }
         variant = { plain = {}, purged = { 'cache.edge.purge.by' = 'key' } }"};
 
-    let line = &summary_of(scenario, "", 0).lines[0];
+    let line = &run_summary(scenario, "", 0).lines[0];
     assert_eq!(line, "Lowest stale reads: purged (none seen)");
 }

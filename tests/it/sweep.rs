@@ -9,66 +9,66 @@ mod slurm;
 use rand::RngExt;
 
 use edgelag_base::RngStream;
-use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::fixtures::workloads::FOUR_POINT_SWEEP;
 
-use crate::edgelag::{Edgelag, Folder, Ran, until};
+use crate::edgelag::{CommandOutput, Edgelag, TestDir, wait_until};
 
 /// Names and bytes of a sweep's results.
 #[track_caller]
-pub(crate) fn undisturbed(text: &str) -> Vec<(String, Vec<u8>)> {
-    let folder = Folder::empty().file("s.toml", text);
-    let code = folder.edgelag("run s.toml").run().code();
+pub(crate) fn baseline_results(text: &str) -> Vec<(String, Vec<u8>)> {
+    let dir = TestDir::empty().file("s.toml", text);
+    let code = dir.edgelag("run s.toml").run().code();
     assert!(matches!(code, 0 | 1 | 3), "{code}");
-    folder.results("results/s")
+    dir.results("results/s")
 }
 
-fn saved_bytes(folder: &Folder) -> u64 {
-    let journal = std::fs::metadata(folder.at("results/s/trials.edgelag"));
+fn journal_size(dir: &TestDir) -> u64 {
+    let journal = std::fs::metadata(dir.join("results/s/trials.edgelag"));
     journal.map_or(0, |file| file.len())
 }
 
 /// Ends a command by SIGKILL six times, each time after it has saved up to this number of further
 /// bytes. Then it finishes.
 #[track_caller]
-pub(crate) fn finish_after_kills(folder: &Folder, command: impl Fn() -> Edgelag, bytes: u64) {
+pub(crate) fn finish_after_kills(dir: &TestDir, command: impl Fn() -> Edgelag, max_bytes: u64) {
     let mut rng = RngStream::for_trial(20, 0).rng();
-    let mut resumed = 0;
+    let mut resume_count = 0;
     for _ in 0..6 {
-        let enough = saved_bytes(folder) + rng.random_range(0..bytes);
-        let mut child = command().start();
-        until("further trials", || {
-            saved_bytes(folder) > enough || child.try_wait().unwrap().is_some()
+        let kill_at_size = journal_size(dir) + rng.random_range(0..max_bytes);
+        let mut child = command().spawn();
+        wait_until("further trials", || {
+            journal_size(dir) > kill_at_size || child.try_wait().unwrap().is_some()
         });
         child.kill().unwrap();
-        resumed += u32::from(Ran::new(child).stderr().starts_with("resuming: "));
+        resume_count += u32::from(CommandOutput::new(child).stderr().starts_with("resuming: "));
     }
 
-    assert!(resumed > 0, "each time all was run anew");
+    assert!(resume_count > 0, "each time all was run anew");
     command().run().exits(0);
 }
 
 /// 48 trials of about 3 kB.
 #[test]
-fn an_interrupted_sweep_gives_the_same_results() {
-    let text = FOUR
+fn interrupted_sweep_gives_same_results() {
+    let text = FOUR_POINT_SWEEP
         .replace("trials = 3", "trials = 12")
         .replace("10s", "1min");
-    let expected = undisturbed(&text);
-    let folder = Folder::empty().file("s.toml", text);
-    finish_after_kills(&folder, || folder.edgelag("run s.toml"), 20_000);
-    assert!(folder.results("results/s") == expected, "the bytes differ");
+    let expected = baseline_results(&text);
+    let dir = TestDir::empty().file("s.toml", text);
+    finish_after_kills(&dir, || dir.edgelag("run s.toml"), 20_000);
+    assert!(dir.results("results/s") == expected, "the bytes differ");
 }
 
 #[test]
-fn a_sweep_has_a_column_for_each_axis() {
-    let folder = Folder::empty().file("s.toml", FOUR);
-    folder.edgelag("run s.toml -o sweep").run().exits(0);
-    let names = folder.names("sweep");
+fn sweep_has_column_per_axis() {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+    dir.edgelag("run s.toml -o sweep").run().exits(0);
+    let names = dir.file_names("sweep");
     assert!(
         names.contains(&"summary.csv".to_owned()) && !names.contains(&"trials.edgelag".to_owned())
     );
 
-    let table = folder.text("sweep/summary.csv");
+    let table = dir.text("sweep/summary.csv");
     let header = table.lines().next().unwrap();
     let axes = ",phase,namespace.kv.replication.quorum.w,client.users.arrivals.poisson";
     assert!(header.ends_with(axes), "{header}");

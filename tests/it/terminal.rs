@@ -11,13 +11,13 @@ use unicode_width::UnicodeWidthStr;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{assert_text, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The number of columns of a line, without codes for colors.
 fn width(line: &str) -> usize {
     let parts = line.split('\u{1b}').enumerate();
-    let visible = parts.map(|(at, part)| {
-        if at == 0 {
+    let visible = parts.map(|(index, part)| {
+        if index == 0 {
             part
         } else {
             part.split_once('m').map_or("", |(_, rest)| rest)
@@ -27,27 +27,31 @@ fn width(line: &str) -> usize {
 }
 
 #[track_caller]
-fn assert_narrow(text: &str) {
-    let wide: Vec<&str> = text.lines().filter(|line| width(line) > 100).collect();
-    assert!(wide.is_empty(), "{}\nin\n{text}", wide.join("\n"));
+fn assert_fits_terminal(text: &str) {
+    let wide_lines: Vec<&str> = text.lines().filter(|line| width(line) > 100).collect();
+    assert!(
+        wide_lines.is_empty(),
+        "{}\nin\n{text}",
+        wide_lines.join("\n")
+    );
 }
 
 /// A single run: how stale, why, how slow; then the metrics, one in each line.
 #[test]
-fn the_summary_comes_first() {
-    let folder = Folder::with_small();
-    let text = folder.edgelag("run small.toml").run().exits(0).stdout();
+fn summary_comes_first() {
+    let dir = TestDir::with_small();
+    let text = dir.edgelag("run small.toml").run().exits(0).stdout();
     assert_text(&text, stored("terminal/run"));
-    assert_narrow(&text);
+    assert_fits_terminal(&text);
 
-    let verbose = folder.edgelag("run small.toml -v").run().exits(0).stdout();
+    let verbose = dir.edgelag("run small.toml -v").run().exits(0).stdout();
     assert_text(verbose, stored("terminal/run_verbose"));
 }
 
 /// Seventeen systems with long names: the command once printed 353 lines.
 #[test]
 #[ignore = "slow"]
-fn a_comparison_of_many_systems_fits_a_screen() {
+fn large_comparison_fits_screen() {
     let mut text = SMALL.to_owned();
     for number in 0..17 {
         let ttl = 10 + 300 * number;
@@ -56,9 +60,9 @@ fn a_comparison_of_many_systems_fits_a_screen() {
             "namespace.kv.cache.edge.ttl" = "{ttl}ms"
         "#};
     }
-    let folder = Folder::empty().file("s.toml", text);
-    let text = folder.edgelag("run s.toml").run().exits(0).stdout();
-    assert_narrow(&text);
+    let dir = TestDir::empty().file("s.toml", text);
+    let text = dir.edgelag("run s.toml").run().exits(0).stdout();
+    assert_fits_terminal(&text);
     assert!(text.lines().count() <= 35, "{text}");
 
     // The shortest TTL has the fewest stale reads.
@@ -86,8 +90,8 @@ fn failures_come_before_stale_reads() {
         'namespace.kv.cache' = {}
         'namespace.kv.replication' = { primary-backup = { primary = 'IAD' } }
     "};
-    let folder = Folder::empty().file("s.toml", format!("{SMALL}{fault}{variants}"));
-    let text = folder.edgelag("run s.toml").run().exits(0).stdout();
+    let dir = TestDir::empty().file("s.toml", format!("{SMALL}{fault}{variants}"));
+    let text = dir.edgelag("run s.toml").run().exits(0).stdout();
 
     assert!(
         text.contains("Summary\n  With primary, writes are down"),
@@ -97,46 +101,43 @@ fn failures_come_before_stale_reads() {
 }
 
 /// Runs a scenario. Returns the rest of each row of its summary that begins with `start`.
-fn summary_rows(folder: &Folder, args: &str, start: &str) -> Vec<String> {
-    folder
-        .edgelag(&format!("run {args} -o out -q"))
-        .run()
-        .exits(0);
-    let summary = folder.text("out/summary.csv");
+fn summary_rows(dir: &TestDir, args: &str, prefix: &str) -> Vec<String> {
+    dir.edgelag(&format!("run {args} -o out -q")).run().exits(0);
+    let summary = dir.text("out/summary.csv");
     summary
         .lines()
-        .filter_map(|line| Some(line.strip_prefix(start)?.to_owned()))
+        .filter_map(|line| Some(line.strip_prefix(prefix)?.to_owned()))
         .collect()
 }
 
 /// The value `"off"` removes an optional table, also one that `--set` or a sweep replaces.
 #[test]
-fn off_removes_a_table() {
+fn off_removes_table() {
     let purged = SMALL.replace(r#"{ ttl = "2s" }"#, r#"{ ttl = "2s", purge = {} }"#);
     let sweep = formatdoc! {r#"
         {purged}[sweep]
         "namespace.kv.cache.edge.purge" = ["off", {{ loss = "10%" }}]
     "#};
-    let folder = Folder::with_small()
+    let dir = TestDir::with_small()
         .file("purged.toml", purged)
         .file("sweep.toml", sweep);
 
-    let without = summary_rows(&folder, "small.toml", "small,,");
-    assert!(!without.is_empty());
-    assert_ne!(summary_rows(&folder, "purged.toml", "purged,,"), without);
+    let baseline = summary_rows(&dir, "small.toml", "small,,");
+    assert!(!baseline.is_empty());
+    assert_ne!(summary_rows(&dir, "purged.toml", "purged,,"), baseline);
     assert_eq!(
         summary_rows(
-            &folder,
+            &dir,
             "purged.toml --set namespace.kv.cache.edge.purge=off",
             "purged,,"
         ),
-        without
+        baseline
     );
 
     // A sweep adds a column with the value of its key.
-    let with_column: Vec<String> = without.iter().map(|row| format!("{row},off")).collect();
+    let with_column: Vec<String> = baseline.iter().map(|row| format!("{row},off")).collect();
     assert_eq!(
-        summary_rows(&folder, "sweep.toml", "sweep,purge=off,"),
+        summary_rows(&dir, "sweep.toml", "sweep,purge=off,"),
         with_column
     );
 }

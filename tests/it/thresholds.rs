@@ -11,24 +11,24 @@ use edgelag_model::case::METRICS;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use crate::edgelag::{Folder, TableRow};
+use crate::edgelag::{TableRow, TestDir};
 
 /// The error message of `check` for a threshold in single quotes.
 #[track_caller]
-fn refused(threshold: &str) -> String {
-    let folder = Folder::empty().file("s.toml", format!("require = ['{threshold}']\n{SMALL}"));
-    let ran = folder.edgelag("check s.toml").run();
-    ran.exits(2).prints_nothing().stderr()
+fn threshold_error(threshold: &str) -> String {
+    let dir = TestDir::empty().file("s.toml", format!("require = ['{threshold}']\n{SMALL}"));
+    let output = dir.edgelag("check s.toml").run();
+    output.exits(2).no_stdout().stderr()
 }
 
 #[track_caller]
-fn says(threshold: &str, expected: impl IntoData) {
-    assert_text(refused(threshold), expected);
+fn assert_error(threshold: &str, expected: impl IntoData) {
+    assert_text(threshold_error(threshold), expected);
 }
 
 #[test]
-fn a_mistyped_metric() {
-    says(
+fn mistyped_metric() {
+    assert_error(
         "stale_rat < 0.1%",
         str![[r#"
 error: unknown metric `stale_rat`
@@ -45,7 +45,7 @@ error: unknown metric `stale_rat`
 
 /// Tables name metrics in words.
 #[test]
-fn names_from_tables_are_translated() {
+fn suggests_metric_for_display_label() {
     let mut messages = Transcript::default();
     for (name, metric) in [
         ("stale reads", "stale_rate"),
@@ -56,13 +56,13 @@ fn names_from_tables_are_translated() {
         ("hit ratio", "hit_ratio"),
         ("read errors due to timeout", "read.error_rate.timed_out"),
     ] {
-        let said = refused(&format!("{name} < 5"));
-        assert!(said.contains(&format!("use `{metric}`")), "{said}");
-        messages.add(name, said);
+        let stderr = threshold_error(&format!("{name} < 5"));
+        assert!(stderr.contains(&format!("use `{metric}`")), "{stderr}");
+        messages.add(name, stderr);
 
         // The suggested name needs no further translation.
-        let said = refused(&format!("{metric} < x"));
-        assert!(!said.contains("unknown metric"), "{said}");
+        let stderr = threshold_error(&format!("{metric} < x"));
+        assert!(!stderr.contains("unknown metric"), "{stderr}");
     }
 
     messages.assert_eq(stored("thresholds/names_from_tables_are_translated"));
@@ -70,8 +70,8 @@ fn names_from_tables_are_translated() {
 
 /// The marker covers the name with its quotes, or a string with escapes.
 #[test]
-fn a_mistyped_location() {
-    says(
+fn mistyped_location() {
+    assert_error(
         r#"stale_rate{location="SNI"} < 0.1%"#,
         str![[r#"
 error: the scenario has no location `SNI`
@@ -86,14 +86,14 @@ error: the scenario has no location `SNI`
     );
 
     let escaped = format!("require = [\"stale_rate{{location=\\\"XXX\\\"}} < 0.1%\"]\n{SMALL}");
-    let said = Folder::empty()
+    let stderr = TestDir::empty()
         .file("s.toml", escaped)
         .edgelag("check s.toml")
         .run()
         .exits(2)
         .stderr();
     assert_text(
-        said,
+        stderr,
         str![[r#"
 error: the scenario has no location `XXX`
  --> s.toml:1:12
@@ -109,7 +109,7 @@ error: the scenario has no location `XXX`
 
 #[test]
 fn unknown_labels_and_statistics() {
-    says(
+    assert_error(
         r#"latency{loc="SIN"}.p99 < 1s"#,
         str![[r#"
 error: unknown label `loc`
@@ -122,7 +122,7 @@ error: unknown label `loc`
 
 "#]],
     );
-    says(
+    assert_error(
         r#"latency{location="SIN"}.p90 < 1s"#,
         str![[r#"
 error: `latency` has no statistic `p90` for individual locations
@@ -135,7 +135,7 @@ error: `latency` has no statistic `p90` for individual locations
 
 "#]],
     );
-    says(
+    assert_error(
         r#"stale_rate{op="write"} < 1%"#,
         str![[r#"
 error: `stale_rate` is not reported for the operation `write`
@@ -148,7 +148,7 @@ error: `stale_rate` is not reported for the operation `write`
 
 "#]],
     );
-    says(
+    assert_error(
         r#"recovery{location="SIN"}.p50 < 1s"#,
         str![[r#"
 error: `recovery` has no statistic `p50`
@@ -165,7 +165,7 @@ error: `recovery` has no statistic `p50`
 
 #[test]
 fn invalid_values_and_comparisons() {
-    says(
+    assert_error(
         "latency.p99 < 50",
         str![[r#"
 error: `50` has no unit
@@ -178,7 +178,7 @@ error: `50` has no unit
 
 "#]],
     );
-    says(
+    assert_error(
         "stale_rate < 101%",
         str![[r#"
 error: `101%` is not between 0 and 1 (or 0% and 100%)
@@ -189,7 +189,7 @@ error: `101%` is not between 0 and 1 (or 0% and 100%)
 
 "#]],
     );
-    says(
+    assert_error(
         "stale_rate = 0",
         str![[r#"
 error: expected a comparison, found `=`
@@ -202,7 +202,7 @@ error: expected a comparison, found `=`
 
 "#]],
     );
-    says(
+    assert_error(
         "stale_rate == 1%",
         str![[r#"
 error: `stale_rate` cannot be tested for equality with this value
@@ -216,7 +216,7 @@ error: `stale_rate` cannot be tested for equality with this value
 
 "#]],
     );
-    says(
+    assert_error(
         "stale_rate >= 0%",
         str![[r#"
 error: `stale_rate` is never below this value, so the threshold always passes
@@ -233,33 +233,33 @@ error: `stale_rate` is never below this value, so the threshold always passes
 
 /// A time or a share below 0 is impossible, so these thresholds fail whatever happens.
 #[test]
-fn impossible_thresholds_are_refused() {
+fn rejects_impossible_thresholds() {
     let mut messages = Transcript::default();
     for threshold in ["stale_rate < 0%", "latency{op=read}.p99 < 0ms"] {
-        messages.add(threshold, refused(threshold));
+        messages.add(threshold, threshold_error(threshold));
     }
     messages.assert_eq(stored("thresholds/impossible_thresholds_are_refused"));
 }
 
 /// All errors at once, including a duplicate threshold.
 #[test]
-fn errors_of_all_thresholds_are_reported() {
+fn reports_all_threshold_errors() {
     let text = format!(
         "require = ['behind < 1', 'behind<', '', 'behind < 1', 'latency{{op=\"read}} < 1s']\n{SMALL}"
     );
-    let said = Folder::empty()
+    let stderr = TestDir::empty()
         .file("s.toml", text)
         .edgelag("check s.toml")
         .run()
         .exits(2)
         .stderr();
-    assert_text(said, stored("thresholds/errors_of_all_thresholds"));
+    assert_text(stderr, stored("thresholds/errors_of_all_thresholds"));
 }
 
 /// Thresholds on quantities that the scenario does not have are reported before the run, with the
 /// reason.
 #[test]
-fn thresholds_on_quantities_without_results() {
+fn warns_about_thresholds_on_unavailable_metrics() {
     let mut messages = Transcript::default();
     for threshold in [
         r#"stale_rate{location="IAD"} < 1%"#,
@@ -270,12 +270,12 @@ fn thresholds_on_quantities_without_results() {
         "recovery < 5s",
         "hit_ratio{tier=upper} > 50%",
     ] {
-        let folder = Folder::empty().file(
+        let dir = TestDir::empty().file(
             "s.toml",
             format!("require = ['{threshold}', 'stale_rate < 90%']\n{SMALL}"),
         );
-        let said = folder.edgelag("check s.toml").run().exits(0).stderr();
-        messages.add(threshold, said);
+        let stderr = dir.edgelag("check s.toml").run().exits(0).stderr();
+        messages.add(threshold, stderr);
     }
 
     messages.assert_eq(stored(
@@ -284,14 +284,14 @@ fn thresholds_on_quantities_without_results() {
 }
 
 /// Whether the table of metrics has the metric, unit, statistic and operation of a row.
-fn is_in_table_of_metrics(row: &TableRow) -> bool {
+fn is_declared_metric(row: &TableRow) -> bool {
     let Some(metric) = METRICS.iter().find(|metric| metric.name == row["metric"]) else {
         return false;
     };
     let stats = if row["location"] == "*" {
         metric.stats
     } else {
-        metric.at_locations
+        metric.location_stats
     };
 
     metric.unit.name() == row["unit"]
@@ -302,18 +302,17 @@ fn is_in_table_of_metrics(row: &TableRow) -> bool {
 /// A threshold can name every row of every published summary, with its unit.
 #[test]
 #[ignore = "slow"]
-fn thresholds_can_name_every_row_of_a_summary() {
-    let mut wrong = BTreeSet::new();
-    for folder in
-        std::fs::read_dir(edgelag_test_support::repository::root().join("results/published"))
-            .unwrap()
+fn thresholds_cover_every_summary_row() {
+    let mut undeclared_rows = BTreeSet::new();
+    for dir in std::fs::read_dir(edgelag_test_support::repository::root().join("results/published"))
+        .unwrap()
     {
-        let summary = folder.unwrap().path().join("summary.csv");
+        let summary = dir.unwrap().path().join("summary.csv");
         let mut table = csv::Reader::from_path(summary).unwrap();
         for row in table.deserialize() {
             let row: TableRow = row.unwrap();
-            if !is_in_table_of_metrics(&row) {
-                wrong.insert(format!(
+            if !is_declared_metric(&row) {
+                undeclared_rows.insert(format!(
                     "{} {} {} {}",
                     row["metric"], row["op"], row["stat"], row["unit"]
                 ));
@@ -322,7 +321,7 @@ fn thresholds_can_name_every_row_of_a_summary() {
     }
 
     assert_eq!(
-        wrong,
+        undeclared_rows,
         BTreeSet::new(),
         "src/model/case/metrics/table.rs does not list these"
     );

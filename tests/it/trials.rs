@@ -4,24 +4,23 @@ use indoc::formatdoc;
 
 use edgelag_test_support::scenario_text::SMALL;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// A row about the stale reads at all locations.
 #[derive(Debug, PartialEq)]
 struct StaleReads {
-    share: f64,
+    rate: f64,
     reads: f64,
 }
 
-fn stale_reads(folder: &Folder, table: &str) -> Vec<StaleReads> {
-    folder
-        .table(table)
+fn stale_reads(dir: &TestDir, path: &str) -> Vec<StaleReads> {
+    dir.table(path)
         .iter()
         .filter(|row| {
             row["location"] == "*" && row["op"] == "read" && row["metric"] == "stale_rate"
         })
         .map(|row| StaleReads {
-            share: row["value"].parse().unwrap(),
+            rate: row["value"].parse().unwrap(),
             reads: row["n"].parse().unwrap(),
         })
         .collect()
@@ -30,36 +29,34 @@ fn stale_reads(folder: &Folder, table: &str) -> Vec<StaleReads> {
 /// By definition, a share over all trials is the mean of their shares, weighted by their reads. A
 /// trial depends only on the seed and its number, so the first one is a run with one trial.
 #[test]
-fn single_trials_add_up_to_the_summary() {
-    let folder = Folder::with_small();
-    folder
-        .edgelag("run small.toml --trials 3 --each-trial -o three")
+fn per_trial_metrics_add_up_to_summary() {
+    let dir = TestDir::with_small();
+    dir.edgelag("run small.toml --trials 3 --each-trial -o three")
         .run()
         .exits(0);
-    folder
-        .edgelag("run small.toml --trials 1 -o one")
+    dir.edgelag("run small.toml --trials 1 -o one")
         .run()
         .exits(0);
 
-    let trials = stale_reads(&folder, "three/trials.csv");
+    let trials = stale_reads(&dir, "three/trials.csv");
     assert_eq!(trials.len(), 3);
     assert_ne!(trials[0], trials[1]);
 
-    let [all] = &stale_reads(&folder, "three/summary.csv")[..] else {
+    let [total] = &stale_reads(&dir, "three/summary.csv")[..] else {
         panic!("one namespace")
     };
     let reads: f64 = trials.iter().map(|trial| trial.reads).sum();
-    let stale: f64 = trials.iter().map(|trial| trial.share * trial.reads).sum();
-    assert_eq!(reads, all.reads);
-    assert!((stale / reads / all.share - 1.0).abs() < 1e-4);
+    let stale: f64 = trials.iter().map(|trial| trial.rate * trial.reads).sum();
+    assert_eq!(reads, total.reads);
+    assert!((stale / reads / total.rate - 1.0).abs() < 1e-4);
 
-    assert_eq!(trials[..1], stale_reads(&folder, "one/summary.csv"));
-    assert!(!folder.at("one/trials.csv").exists());
+    assert_eq!(trials[..1], stale_reads(&dir, "one/summary.csv"));
+    assert!(!dir.join("one/trials.csv").exists());
 }
 
 #[test]
-fn a_shard_has_the_same_trials_as_a_run() {
-    let folder = Folder::empty().file(
+fn sharded_and_unsharded_trials_match() {
+    let dir = TestDir::empty().file(
         "s.toml",
         formatdoc! {r#"
             {SMALL}
@@ -73,11 +70,8 @@ fn a_shard_has_the_same_trials_as_a_run() {
         "run s.toml --shard 1/1 -o shard",
         "report shard --each-trial -o merged",
     ] {
-        folder.edgelag(command).run().exits(0);
+        dir.edgelag(command).run().exits(0);
     }
 
-    assert_eq!(
-        folder.text("run/trials.csv"),
-        folder.text("merged/trials.csv")
-    );
+    assert_eq!(dir.text("run/trials.csv"), dir.text("merged/trials.csv"));
 }

@@ -4,13 +4,14 @@ use indoc::indoc;
 use snapbox::str;
 
 use edgelag_measure::{
-    Conformity, LocationAliases, MeasurementFile, Observation, Purpose, Validated, observations,
+    LocationAliases, MeasurementFile, Observation, ReadPurpose, ValidatedMetric, ValidationStatus,
+    observations,
 };
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::measurement_files::{HISTORY_COLUMNS, STALE_HISTORY};
 use edgelag_test_support::snapshot::{assert_text, stored};
 
-use crate::edgelag::{Folder, Ran, interrupted};
+use crate::edgelag::{CommandOutput, TestDir, run_and_interrupt};
 
 /// A store in Frankfurt that needs an exponential time of 10 ms on average. Users in Singapore are
 /// 80 ms away.
@@ -39,9 +40,9 @@ mix = { read = 1 }
 "#;
 
 /// What users measure, in ms by round trip and share of requests.
-type Distribution = fn(f64, f64) -> f64;
+type QuantileFn = fn(f64, f64) -> f64;
 
-const SHARES: [(&str, f64); 6] = [
+const PERCENTILES: [(&str, f64); 6] = [
     ("p10", 0.1),
     ("p25", 0.25),
     ("p50", 0.5),
@@ -51,35 +52,35 @@ const SHARES: [(&str, f64); 6] = [
 ];
 
 /// The quantile of an exponential distribution with this mean.
-fn exponential(mean: f64, share: f64) -> f64 {
-    -mean * (1.0 - share).ln()
+fn exponential_quantile(mean: f64, q: f64) -> f64 {
+    -mean * (1.0 - q).ln()
 }
 
-fn as_modeled(round_trip: f64, share: f64) -> f64 {
-    round_trip + exponential(10.0, share)
+fn modeled_latency(rtt: f64, q: f64) -> f64 {
+    rtt + exponential_quantile(10.0, q)
 }
 
 /// A table with the percentiles of a distribution for both locations.
-fn table(distribution: Distribution, count: u32) -> String {
-    let header = SHARES.map(|(name, _)| format!(",{name}_ms")).concat();
-    let rows = [("FRA", 0.0), ("SIN", 80.0)].map(|(location, round_trip)| {
-        let values = SHARES
-            .map(|(_, share)| format!(",{:.2}", distribution(round_trip, share)))
+fn percentile_csv(distribution: QuantileFn, count: u32) -> String {
+    let header = PERCENTILES.map(|(name, _)| format!(",{name}_ms")).concat();
+    let rows = [("FRA", 0.0), ("SIN", 80.0)].map(|(location, rtt)| {
+        let values = PERCENTILES
+            .map(|(_, q)| format!(",{:.2}", distribution(rtt, q)))
             .concat();
         format!("{location},read,{count}{values}\n")
     });
     format!("location,operation,count{header}\n{}", rows.concat())
 }
 
-fn validated(measured: &str) -> Ran {
-    let folder = Folder::empty()
+fn run_validate(measurements: &str) -> CommandOutput {
+    let dir = TestDir::empty()
         .file("s.toml", SCENARIO)
-        .file("measured.csv", measured);
-    folder.edgelag("validate s.toml measured.csv").run()
+        .file("measured.csv", measurements);
+    dir.edgelag("validate s.toml measured.csv").run()
 }
 
-fn observed(table: &str) -> Vec<Observation> {
-    let file = MeasurementFile::read("a.csv", table.as_bytes(), Purpose::Validation).unwrap();
+fn parse_observations(table: &str) -> Vec<Observation> {
+    let file = MeasurementFile::read("a.csv", table.as_bytes(), ReadPurpose::Validation).unwrap();
     observations(vec![file], &LocationAliases::new())
         .unwrap()
         .values
@@ -87,9 +88,9 @@ fn observed(table: &str) -> Vec<Observation> {
 
 /// The worst measurements are the ones that are written like this.
 #[test]
-fn a_row_that_cannot_be_read_is_an_error() {
+fn rejects_malformed_row() {
     let good = "location,operation,count,p50_ms,p99_ms\nFRA,read,1000,6.93,\n";
-    validated(&format!("\u{feff}{good}")).exits(0);
+    run_validate(&format!("\u{feff}{good}")).exits(0);
 
     for row in [
         "SIN,read,1000,>900,timeout",
@@ -97,20 +98,18 @@ fn a_row_that_cannot_be_read_is_an_error() {
         "SIN,read,many,900,2000",
         "SIN,raed,1000,900,2000",
     ] {
-        let ran = validated(&format!("{good}{row}\n"))
-            .exits(2)
-            .prints_nothing();
+        let ran = run_validate(&format!("{good}{row}\n")).exits(2).no_stdout();
         assert!(ran.stderr().contains("line 3"), "{}", ran.stderr());
     }
 }
 
 /// Twelve pairs of bars, and the verdict as title.
 #[test]
-fn a_chart_shows_both() {
-    let folder = Folder::empty()
+fn chart_shows_measured_and_predicted_values() {
+    let dir = TestDir::empty()
         .file("s.toml", SCENARIO)
-        .file("measured.csv", table(as_modeled, 50_000));
-    let ran = folder
+        .file("measured.csv", percentile_csv(modeled_latency, 50_000));
+    let ran = dir
         .edgelag("validate s.toml measured.csv --chart new/chart.svg")
         .run()
         .exits(0)
@@ -118,7 +117,7 @@ fn a_chart_shows_both() {
     let verdict = "The simulation fits your measurements: 12 values agree.";
     assert!(ran.stdout().starts_with(verdict));
 
-    let chart = folder.text("new/chart.svg");
+    let chart = dir.text("new/chart.svg");
     assert!(chart.contains("The simulation fits your measurements"));
     assert!(chart.contains("<title>SIN read p50: measured "), "{chart}");
     assert_eq!(chart.matches("<title>").count(), 12);
@@ -127,32 +126,31 @@ fn a_chart_shows_both() {
 
 /// 40 percentiles, of which only the last ten differ.
 #[test]
-fn a_chart_of_many_values_shows_those_that_differ_and_counts_the_rest() {
+fn truncated_chart_keeps_mismatches_and_counts_omissions() {
     let mut header = "location,operation,count".to_owned();
     let mut row = "SIN,read,50000".to_owned();
     for percent in 50..90 {
         let excess = if percent >= 80 { 500.0 } else { 0.0 };
-        let latency = as_modeled(80.0, f64::from(percent) / 100.0) + excess;
+        let latency = modeled_latency(80.0, f64::from(percent) / 100.0) + excess;
         header += &format!(",p{percent}_ms");
         row += &format!(",{latency}");
     }
 
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("s.toml", SCENARIO)
         .file("measured.csv", format!("{header}\n{row}\n"));
-    folder
-        .edgelag("validate s.toml measured.csv --chart chart.svg")
+    dir.edgelag("validate s.toml measured.csv --chart chart.svg")
         .run()
         .exits(1);
 
-    let chart = folder.text("chart.svg");
+    let chart = dir.text("chart.svg");
     assert_eq!(chart.matches("<title>").count(), 24);
     assert!(chart.contains("<title>SIN read p85: measured "), "{chart}");
     assert!(chart.contains("Only in the table: 16 agreeing values."));
 }
 
 /// The conclusion of `validate`.
-struct Conclusion {
+struct ExpectedDiagnosis {
     exit_code: i32,
     /// A part of its first line.
     verdict: &'static str,
@@ -160,18 +158,18 @@ struct Conclusion {
     reason: &'static str,
 }
 
-impl Conclusion {
+impl ExpectedDiagnosis {
     /// Validates a table with this number of samples of a distribution.
     #[track_caller]
-    fn assert_follows_from(&self, count: u32, distribution: Distribution) {
-        let Conclusion {
+    fn assert_reported_for(&self, count: u32, distribution: QuantileFn) {
+        let ExpectedDiagnosis {
             exit_code,
             verdict,
             reason,
         } = *self;
-        let output = validated(&table(distribution, count))
+        let output = run_validate(&percentile_csv(distribution, count))
             .exits(exit_code)
-            .sentences();
+            .unwrapped_stdout();
         let first_line = output.lines().next().unwrap();
         assert!(first_line.contains(verdict), "no {verdict}\n{output}");
         assert!(output.contains(reason), "no {reason}\n{output}");
@@ -179,30 +177,30 @@ impl Conclusion {
 }
 
 #[test]
-fn few_samples_decide_nothing() {
-    let conclusion = Conclusion {
+fn small_sample_is_inconclusive() {
+    let expected = ExpectedDiagnosis {
         exit_code: 3,
         verdict: "Too few samples to tell",
         reason: "Measure for longer",
     };
-    conclusion.assert_follows_from(20, as_modeled);
+    expected.assert_reported_for(20, modeled_latency);
 }
 
 /// A cache answers 30% of the reads in Singapore within 1 ms.
 #[test]
-fn a_cache_that_the_scenario_lacks_is_recognized() {
-    let conclusion = Conclusion {
+fn detects_unmodeled_cache() {
+    let expected = ExpectedDiagnosis {
         exit_code: 1,
         verdict: "The simulation differs in only one location: reads in SIN.",
         reason: "Something closer serves some of the reads, 25% or more",
     };
-    conclusion.assert_follows_from(50_000, |round_trip, share| {
-        if round_trip == 0.0 {
-            as_modeled(0.0, share)
-        } else if share < 0.3 {
+    expected.assert_reported_for(50_000, |rtt, q| {
+        if rtt == 0.0 {
+            modeled_latency(0.0, q)
+        } else if q < 0.3 {
             1.0
         } else {
-            as_modeled(round_trip, (share - 0.3) / 0.7)
+            modeled_latency(rtt, (q - 0.3) / 0.7)
         }
     });
 }
@@ -210,73 +208,65 @@ fn a_cache_that_the_scenario_lacks_is_recognized() {
 /// One server at 95% of its capacity: the time in the system is exponential with a mean of
 /// 10 ms / (1 − 0.95).
 #[test]
-fn a_saturated_store_is_recognized() {
-    let conclusion = Conclusion {
+fn detects_saturated_store() {
+    let expected = ExpectedDiagnosis {
         exit_code: 1,
         verdict: "The store was saturated while you measured",
         reason: "Requests waited there for 132 ms on average",
     };
-    conclusion.assert_follows_from(50_000, |round_trip, share| {
-        round_trip + exponential(200.0, share)
-    });
+    expected.assert_reported_for(50_000, |rtt, q| rtt + exponential_quantile(200.0, q));
 }
 
 #[test]
-fn a_longer_round_trip_is_recognized() {
-    let conclusion = Conclusion {
+fn detects_longer_rtt() {
+    let expected = ExpectedDiagnosis {
         exit_code: 1,
         verdict: "in only one location: reads in SIN",
         reason: "They take longer than predicted: check the round",
     };
-    conclusion.assert_follows_from(50_000, |round_trip, share| {
-        as_modeled(1.5 * round_trip, share)
-    });
+    expected.assert_reported_for(50_000, |rtt, q| modeled_latency(1.5 * rtt, q));
 }
 
 #[test]
-fn a_slower_store_is_recognized() {
-    let conclusion = Conclusion {
+fn detects_slower_store() {
+    let expected = ExpectedDiagnosis {
         exit_code: 1,
         verdict: "does not fit: reads in FRA, reads in SIN",
         reason: "They take longer than predicted: check the store's",
     };
-    conclusion.assert_follows_from(50_000, |round_trip, share| {
-        as_modeled(round_trip + 15.0, share)
-    });
+    expected.assert_reported_for(50_000, |rtt, q| modeled_latency(rtt + 15.0, q));
 }
 
 /// A lost packet is sent again after 200 ms.
 #[test]
-fn a_longer_tail_is_recognized() {
-    let conclusion = Conclusion {
+fn detects_longer_tail() {
+    let expected = ExpectedDiagnosis {
         exit_code: 1,
         verdict: "does not fit: reads in FRA, reads in SIN",
         reason: "Only the slowest requests differ",
     };
-    conclusion.assert_follows_from(50_000, |round_trip, share| {
-        let resending = if share > 0.98 { 200.0 } else { 0.0 };
-        as_modeled(round_trip, share) + resending
+    expected.assert_reported_for(50_000, |rtt, q| {
+        let retransmit_delay = if q > 0.98 { 200.0 } else { 0.0 };
+        modeled_latency(rtt, q) + retransmit_delay
     });
 }
 
 #[test]
-fn another_unit_is_recognized() {
-    let conclusion = Conclusion {
+fn detects_wrong_unit() {
+    let expected = ExpectedDiagnosis {
         exit_code: 1,
         verdict: "reads in FRA, reads in SIN",
         reason: "Wrong unit?",
     };
-    conclusion.assert_follows_from(50_000, |round_trip, share| {
-        1e3 * as_modeled(round_trip, share)
-    });
+    expected.assert_reported_for(50_000, |rtt, q| 1e3 * modeled_latency(rtt, q));
 }
 
 /// 5,000 requests of k6 with the quantiles of the model. Multiples of the prime 7,919 shuffle them.
-fn k6_requests(round_trip: f64) -> String {
+fn k6_log(rtt: f64) -> String {
     let mut log = "metric_name,timestamp,metric_value,expected_response,method\n".to_owned();
     for request in 0..5_000u32 {
         let rank = (request + 2_500) * 7_919 % 5_000;
-        let millis = as_modeled(round_trip, (f64::from(rank) + 0.5) / 5e3);
+        let millis = modeled_latency(rtt, (f64::from(rank) + 0.5) / 5e3);
         log += &format!("http_req_duration,{request},{millis},true,GET\n");
     }
     log
@@ -286,15 +276,15 @@ fn k6_requests(round_trip: f64) -> String {
 /// k6.
 #[test]
 #[ignore = "slow"]
-fn the_same_measurements_have_many_forms() {
-    let [fra, sin] = [0.0, 80.0].map(|round_trip| {
+fn accepts_equivalent_measurement_formats() {
+    let [fra, sin] = [0.0, 80.0].map(|rtt| {
         [0.5, 0.9]
-            .map(|share| format!("{:.0}", 1e3 * as_modeled(round_trip, share)))
+            .map(|q| format!("{:.0}", 1e3 * modeled_latency(rtt, q)))
             .join(";")
     });
 
     let table = |rows: &str| format!("Region;Method;Requests;Median (us);P90 [µs]\n{rows}");
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("s.toml", SCENARIO)
         .file(
             "all.csv",
@@ -302,15 +292,15 @@ fn the_same_measurements_have_many_forms() {
         )
         .file("from-fra.csv", table(&format!(";GET;9000;{fra}\n")))
         .file("from-sin.csv", table(&format!(";GET;9000;{sin}\n")))
-        .file("k6-fra.csv", k6_requests(0.0))
-        .file("k6-sin.csv", k6_requests(80.0));
+        .file("k6-fra.csv", k6_log(0.0))
+        .file("k6-sin.csv", k6_log(80.0));
 
     for (files, values) in [
         ("all.csv --location east=SIN", "4 values agree"),
         ("from-fra.csv from-sin.csv", "4 values agree"),
         ("k6-fra.csv k6-sin.csv", "16 values agree"),
     ] {
-        let output = folder
+        let output = dir
             .edgelag(&format!("validate s.toml {files}"))
             .run()
             .exits(0)
@@ -321,8 +311,7 @@ fn the_same_measurements_have_many_forms() {
         );
     }
 
-    folder
-        .edgelag("validate s.toml all.csv")
+    dir.edgelag("validate s.toml all.csv")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -354,7 +343,7 @@ fn nginx_log() -> String {
 /// al., INFOCOM 2003).
 #[test]
 #[ignore = "slow"]
-fn hit_ratios_and_the_load_of_the_origin_are_compared() {
+fn compares_hit_ratio_and_origin_load() {
     let scenario = SCENARIO
         .replace("count = 5", "count = 1")
         .replace("400/s", "10/s")
@@ -363,25 +352,25 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
         .replace("201s", "3001s");
     let good = "location,requests,cache hits,origin/s,stale reads\nFRA,90000,81500,0.92,0 %\n";
     let bad = "location,requests,hit ratio,origin/s,stale reads\nFRA,90000,0.8,2,0\n";
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("s.toml", scenario)
         .file("good.csv", good)
         .file("bad.csv", bad)
         .file("nginx-fra.log", nginx_log());
 
-    folder.edgelag("validate s.toml good.csv").run().exits(0);
+    dir.edgelag("validate s.toml good.csv").run().exits(0);
 
     // Reads during a fetch would miss, too.
-    let at_once = folder
+    let instant_fetch = dir
         .edgelag("validate s.toml nginx-fra.log")
         .set("site.store.service.read=0s");
-    let log = at_once.run().exits(0).stdout();
+    let log = instant_fetch.run().exits(0).stdout();
     assert!(
         log.contains("FRA hit ratio") && log.contains("FRA origin requests"),
         "{log}"
     );
 
-    let bad = folder
+    let bad = dir
         .edgelag("validate s.toml bad.csv --format markdown")
         .run()
         .exits(1)
@@ -398,7 +387,7 @@ const HISTORY_HEADER: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 /// A folder with a scenario and the history of a probe. Writes reach the replica in Singapore after
 /// 100 ms. It is read each 50 ms, so a read is stale if the last write is younger: by hand, 2 of 20
 /// after each write. The scenario's own clients would see no stale read, as they do not write.
-fn with_probe() -> Folder {
+fn probe_dir() -> TestDir {
     let scenario = SCENARIO
         .replace(r#"replicas = ["FRA"]"#, "replicas = ['FRA', 'SIN']")
         .replace(
@@ -416,24 +405,24 @@ fn with_probe() -> Folder {
             history += &format!("SIN,read,k,,{millis}000000,{millis}000000,ok,{version}\n");
         }
     }
-    Folder::empty()
+    TestDir::empty()
         .file("s.toml", scenario)
         .file("probe.csv", history)
 }
 
 /// Validates the probe with a writer in Frankfurt and this round trip.
-fn validate_probe(round_trip: &str, options: &str) -> Ran {
-    with_probe()
+fn validate_probe(rtt: &str, options: &str) -> CommandOutput {
+    probe_dir()
         .edgelag(&format!(
             "validate s.toml probe.csv --location writer=FRA {options}"
         ))
-        .set(&format!("network.rtt.constant={round_trip}"))
+        .set(&format!("network.rtt.constant={rtt}"))
         .run()
 }
 
 #[test]
-fn the_clients_of_a_probe_need_locations() {
-    let ran = with_probe().edgelag("validate s.toml probe.csv").run();
+fn probe_clients_require_locations() {
+    let ran = probe_dir().edgelag("validate s.toml probe.csv").run();
     ran.exits(2).stderr_eq(str![[r#"
 error: the scenario has no location `writer`
   = help: map it to a scenario location: --location 'writer=LOCATION'
@@ -443,7 +432,7 @@ error: the scenario has no location `writer`
 
 /// With a round trip of 200 ms, the simulation does what the probe has seen.
 #[test]
-fn operations_of_a_probe_are_repeated() {
+fn replays_probe_operations() {
     let same = validate_probe("200ms", "").exits(0).stdout();
     assert!(
         same.contains("SIN stale reads") && same.contains("0 points ✓"),
@@ -460,7 +449,7 @@ fn operations_of_a_probe_are_repeated() {
 /// Writes take 150 ms. Reads that begin after 10, 60 and 110 ms miss them, unless they need 45 ms
 /// to arrive.
 #[test]
-fn repeated_operations_have_the_access_delay_of_the_clients() {
+fn replay_applies_client_access_delay() {
     let direct = validate_probe("300ms", "").stdout();
     assert!(direct.contains(" 5 points"), "{direct}");
 
@@ -471,7 +460,7 @@ fn repeated_operations_have_the_access_delay_of_the_clients() {
 /// This holds for any seed, and for a duration that is not that of the file.
 #[test]
 #[ignore = "slow"]
-fn a_probe_is_repeated_exactly_if_delays_are_constant() {
+fn replay_is_exact_with_constant_delays() {
     let expected = validate_probe("200ms", "").exits(0).stdout();
     for seed in 1..4 {
         let ran = validate_probe("200ms", &format!("--seed {seed} --set duration=20s")).exits(0);
@@ -482,7 +471,7 @@ fn a_probe_is_repeated_exactly_if_delays_are_constant() {
 
 /// No write arrives, so its delay is unknown.
 #[test]
-fn an_unknown_delay_is_no_agreement() {
+fn unknown_time_to_visibility_does_not_pass() {
     let output = validate_probe("500s", "").exits(1).stdout();
     let without_prediction = output.lines().filter(|line| line.contains(" none "));
     assert_eq!(without_prediction.count(), 2, "{output}");
@@ -490,8 +479,8 @@ fn an_unknown_delay_is_no_agreement() {
 }
 
 #[test]
-fn a_history_without_reads_is_refused() {
-    with_probe()
+fn rejects_history_without_reads() {
+    probe_dir()
         .file("empty.csv", HISTORY_HEADER)
         .edgelag("validate s.toml empty.csv")
         .run()
@@ -506,8 +495,8 @@ error: empty.csv: it has no successful reads
 /// replica, after the service time.
 #[test]
 #[ignore = "slow"]
-fn a_simulation_can_be_nearer_than_the_store() {
-    let folder = Folder::empty()
+fn detects_extra_cache_or_replica_in_scenario() {
+    let dir = TestDir::empty()
         .file("s.toml", SCENARIO)
         .file(
             "far.csv",
@@ -529,11 +518,11 @@ fn a_simulation_can_be_nearer_than_the_store() {
         "far.csv --set namespace.kv.cache.edge.ttl=1min".to_owned(),
         format!("part.csv --set {replicas} --set {replication} --set site.store.at=replicas"),
     ] {
-        let output = folder
+        let output = dir
             .edgelag(&format!("validate s.toml {options}"))
             .run()
             .exits(1)
-            .sentences();
+            .unwrapped_stdout();
         assert!(
             output.contains("serves these reads from a nearby cache or replica"),
             "{output}"
@@ -542,13 +531,13 @@ fn a_simulation_can_be_nearer_than_the_store() {
 }
 
 /// Validates a table with one row that fits. The arguments continue its header and its row.
-fn validate_fitting_row_with(columns: &str, rows: &str) -> Ran {
-    let fitting = "SIN,read,9000,86.9";
-    Folder::empty()
+fn validate_matching_row_with(columns: &str, rows: &str) -> CommandOutput {
+    let matching_row = "SIN,read,9000,86.9";
+    TestDir::empty()
         .file("s.toml", SCENARIO)
         .file(
             "m.csv",
-            format!("location,operation,count,p50_ms{columns}\n{fitting}{rows}\n"),
+            format!("location,operation,count,p50_ms{columns}\n{matching_row}{rows}\n"),
         )
         .edgelag("validate s.toml m.csv")
         .run()
@@ -557,32 +546,32 @@ fn validate_fitting_row_with(columns: &str, rows: &str) -> Ran {
 /// The latency of reads in Singapore fits in each file. What else was measured must count, too.
 #[test]
 #[ignore = "slow"]
-fn nothing_fits_beside_a_value_that_is_not_predicted() {
+fn unpredicted_metric_prevents_pass() {
     // Without caches, the scenario predicts no hits.
-    validate_fitting_row_with(",hit_ratio", ",0").exits(0);
-    let output = validate_fitting_row_with(",hit_ratio", ",0.5")
+    validate_matching_row_with(",hit_ratio", ",0").exits(0);
+    let output = validate_matching_row_with(",hit_ratio", ",0.5")
         .exits(1)
         .stdout();
     assert!(output.contains("not fit: SIN hit ratio."), "{output}");
 
-    let output = validate_fitting_row_with("", "\nSIN,delete,9000,5000")
+    let output = validate_matching_row_with("", "\nSIN,delete,9000,5000")
         .exits(3)
         .stdout();
     assert!(output.contains("does not predict SIN"), "{output}");
 }
 
 #[test]
-fn failed_requests_contradict_a_scenario_without_faults() {
+fn failed_requests_contradict_fault_free_scenario() {
     let mut log = "offset,response-time,status-code\n".to_owned();
     for request in 0..2000 {
         let status = if request % 10 == 0 { 503 } else { 200 };
         log += &format!("{request},0.087,{status}\n");
     }
 
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("s.toml", SCENARIO)
         .file("SIN.csv", log);
-    let ran = folder.edgelag("validate s.toml SIN.csv").run().exits(1);
+    let ran = dir.edgelag("validate s.toml SIN.csv").run().exits(1);
 
     // One request in ten has failed, and the scenario lets none fail.
     let output = ran.stdout();
@@ -592,12 +581,10 @@ fn failed_requests_contradict_a_scenario_without_faults() {
 
 /// A short simulation cannot bound p99.9, but the median alone must not make it fit.
 #[test]
-fn a_far_percentile_that_is_inconclusive_is_no_fit() {
+fn inconclusive_tail_percentile_prevents_pass() {
     let row = "location,operation,count,p50_ms,p99.9_ms\nSIN,read,9000000,86.9,9000\n";
-    let folder = Folder::empty().file("s.toml", SCENARIO).file("m.csv", row);
-    let ran = folder
-        .edgelag("validate s.toml m.csv --set duration=2s")
-        .run();
+    let dir = TestDir::empty().file("s.toml", SCENARIO).file("m.csv", row);
+    let ran = dir.edgelag("validate s.toml m.csv --set duration=2s").run();
 
     let output = ran.exits(3).stdout();
     assert!(output.contains("1 value agrees"), "{output}");
@@ -606,8 +593,8 @@ fn a_far_percentile_that_is_inconclusive_is_no_fit() {
 
 /// Otherwise the file would be compared with all locations together, without a word.
 #[test]
-fn a_location_that_names_nothing_gets_a_note() {
-    let ran = Folder::empty()
+fn reports_unused_location_alias() {
+    let ran = TestDir::empty()
         .file("s.toml", SCENARIO)
         .file("far.csv", "operation,count,p50_ms\nread,9000,86.9\n")
         .edgelag("validate s.toml far.csv --location fra.csv=SIN")
@@ -616,8 +603,8 @@ fn a_location_that_names_nothing_gets_a_note() {
     assert!(notes.contains("don't mention `fra.csv`"), "{notes}");
 }
 
-fn with_margin(millis: f64, margin: f64) -> Estimate {
-    Estimate {
+fn latency_estimate(millis: f64, margin: f64) -> IntervalEstimate {
+    IntervalEstimate {
         value: millis / 1e3,
         interval: Some(((millis - margin) / 1e3, (millis + margin) / 1e3)),
         trials: 1,
@@ -626,25 +613,28 @@ fn with_margin(millis: f64, margin: f64) -> Estimate {
 }
 
 /// The verdict on a measured latency if 182 ± 5 ms are predicted.
-fn verdict_beside_182_ms(millis: f64, margin: f64) -> Conformity {
+fn verdict_against_182_ms(millis: f64, margin: f64) -> ValidationStatus {
     let measured = Observation {
         row: None,
         location: "IAD".to_owned(),
         operation: "write",
         metric: "latency",
         stat: "p99".to_owned(),
-        estimate: with_margin(millis, margin),
+        estimate: latency_estimate(millis, margin),
     };
-    Validated::new(measured, with_margin(182.0, 5.0)).verdict
+    ValidatedMetric::new(measured, latency_estimate(182.0, 5.0)).verdict
 }
 
 /// A difference that chance may explain is no agreement if the intervals are apart.
 #[test]
-fn values_agree_if_they_are_close_or_their_intervals_overlap() {
-    assert_eq!(verdict_beside_182_ms(277.0, 42.0), Conformity::Inconclusive);
-    assert_eq!(verdict_beside_182_ms(210.0, 25.0), Conformity::Pass);
-    assert_eq!(verdict_beside_182_ms(277.0, 10.0), Conformity::Fail);
-    assert_eq!(verdict_beside_182_ms(190.0, 1.0), Conformity::Pass);
+fn close_values_or_overlapping_intervals_pass() {
+    assert_eq!(
+        verdict_against_182_ms(277.0, 42.0),
+        ValidationStatus::Inconclusive
+    );
+    assert_eq!(verdict_against_182_ms(210.0, 25.0), ValidationStatus::Pass);
+    assert_eq!(verdict_against_182_ms(277.0, 10.0), ValidationStatus::Fail);
+    assert_eq!(verdict_against_182_ms(190.0, 1.0), ValidationStatus::Pass);
 }
 
 /// For 10,000 samples of a log-normal distribution, the textbook formulas give the 95% intervals:
@@ -653,32 +643,36 @@ fn values_agree_if_they_are_close_or_their_intervals_overlap() {
 #[test]
 fn percentiles_and_means_have_intervals() {
     let sigma = 0.5f64;
-    let scores = [-1.281_552, 0.0, 1.281_552, 2.326_348];
-    let [p10, p50, p90, p99] = scores.map(|score| 10.0 * (sigma * score).exp());
+    let z_scores = [-1.281_552, 0.0, 1.281_552, 2.326_348];
+    let [p10, p50, p90, p99] = z_scores.map(|score| 10.0 * (sigma * score).exp());
     let mean = 10.0 * (sigma * sigma / 2.0).exp();
     let text = format!(
         "operation,count,p10_ms,p50_ms,p90_ms,p99_ms,mean_ms\nread,10000,{p10},{p50},{p90},{p99},{mean}\n"
     );
-    let found = observed(&text);
+    let metrics = parse_observations(&text);
     let median = 1.96 * sigma * 0.005 / 0.398_942;
 
     for (stat, expected) in [
         ("p50", median),
         ("mean", 0.0196 * ((sigma * sigma).exp() - 1.0).sqrt()),
     ] {
-        let estimate = found.iter().find(|one| one.stat == stat).unwrap().estimate;
+        let estimate = metrics
+            .iter()
+            .find(|metric| metric.stat == stat)
+            .unwrap()
+            .estimate;
         let (low, high) = estimate.interval.unwrap();
-        let half = (high - low) / 2.0 / estimate.value;
+        let half_width = (high - low) / 2.0 / estimate.value;
         assert!(
-            (half / expected - 1.0).abs() < 0.01,
-            "{stat}: {half} for {expected}"
+            (half_width / expected - 1.0).abs() < 0.01,
+            "{stat}: {half_width} for {expected}"
         );
     }
 }
 
 /// The name of a column says what its bare numbers are, whatever their size.
 #[test]
-fn columns_have_counts_percentages_or_shares() {
+fn column_name_determines_unit() {
     let cases = [
         ("location,requests,stale_pct\nSIN,1000,0.5", 0.005),
         ("location,count,stale_percent\nSIN,1000,0.5", 0.005),
@@ -691,8 +685,8 @@ fn columns_have_counts_percentages_or_shares() {
         ("location,count,stale_rate\nSIN,1000,0.25", 0.25),
     ];
     for (text, expected) in cases {
-        let found = observed(text);
-        let values: Vec<f64> = found.iter().map(|found| found.estimate.value).collect();
+        let metrics = parse_observations(text);
+        let values: Vec<f64> = metrics.iter().map(|metric| metric.estimate.value).collect();
         assert_eq!(values, [expected], "{text}");
     }
 }
@@ -700,15 +694,15 @@ fn columns_have_counts_percentages_or_shares() {
 /// Both kinds of prediction take many seconds: long trials for a table, and replays of histories.
 #[test]
 #[ignore = "slow"]
-fn the_first_signal_ends_every_kind_of_prediction() {
+fn first_signal_stops_trials_and_replays() {
     let history = indoc! {"
         client,op,key,value,start_ns,end_ns,ok,version
         FRA,write,k,,1000,2000,ok,1
         SIN,read,k,,3000,4000,ok,1
     "};
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("s.toml", SCENARIO)
-        .file("table.csv", table(as_modeled, 1_000))
+        .file("table.csv", percentile_csv(modeled_latency, 1_000))
         .file("history.csv", history);
 
     for files in [
@@ -716,27 +710,27 @@ fn the_first_signal_ends_every_kind_of_prediction() {
         vec!["history.csv"; 20_000].join(" "),
     ] {
         let validate = || {
-            let command = folder.edgelag(&format!("validate s.toml {files} --threads 1"));
+            let command = dir.edgelag(&format!("validate s.toml {files} --threads 1"));
             command.set("duration=1000000s").cpu_limit(20)
         };
         // Jobs in the background of a shell would ignore an early `-INT`, instead of ending.
-        interrupted(validate, "-TERM", "interrupted; nothing was compared")
+        run_and_interrupt(validate, "-TERM", "interrupted; nothing was compared")
             .exits(143)
-            .prints_nothing();
+            .no_stdout();
     }
 }
 
 /// Without its last row, this history would have no stale read.
 #[test]
-fn a_lost_line_end_does_not_hide_a_stale_read() {
+fn missing_newline_does_not_hide_stale_read() {
     let [first, second, stale] = STALE_HISTORY;
     let text = format!("{HISTORY_COLUMNS},remark\n{first},\n{second},{stale},\n");
-    Folder::with_small()
+    TestDir::with_small()
         .file("h.csv", text)
         .edgelag("validate small.toml h.csv")
         .run()
         .exits(2)
-        .prints_nothing()
+        .no_stdout()
         .stderr_eq(str![[r#"
 error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
 
@@ -745,7 +739,7 @@ error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
 
 /// The store always responds in 90 ms to Singapore.
 #[test]
-fn only_a_complete_agreement_passes() {
+fn passes_only_if_all_values_agree() {
     let scenario = SCENARIO
         .replace("read.exponential.mean", "read")
         .replace("201s", "21s");
@@ -759,21 +753,21 @@ fn only_a_complete_agreement_passes() {
         ("queue_p99_ms", "90,90", 3),
     ] {
         let table = format!("location,count,p50_ms,{columns}\nSIN,90000,{rows}\n");
-        let folder = Folder::empty()
+        let dir = TestDir::empty()
             .file("a.toml", &scenario)
             .file("a.csv", &table);
-        folder.edgelag("validate a.toml a.csv").run().exits(code);
+        dir.edgelag("validate a.toml a.csv").run().exits(code);
     }
 }
 
 /// The first read caches the initial value, which outlasts the history.
 #[test]
-fn a_history_can_validate_a_store_with_caches() {
+fn history_replay_uses_caches() {
     let output = validate_probe("200ms", "--set cache.edge.ttl=1h")
         .exits(1)
         .stdout();
     let mut rows = output
         .lines()
-        .filter(|it| it.starts_with("SIN stale reads"));
-    assert!(rows.any(|it| it.contains(" 100% ")), "{output}");
+        .filter(|line| line.starts_with("SIN stale reads"));
+    assert!(rows.any(|line| line.contains(" 100% ")), "{output}");
 }

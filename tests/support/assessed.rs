@@ -1,22 +1,24 @@
 //! Runs scenarios through the library, up to the checks of their thresholds.
 
-use edgelag_experiment::{self as experiment, Assessment, Check, MetricValue, Results};
+use edgelag_experiment::{self as experiment, Assessment, Check, ExperimentResults, MetricValue};
 use edgelag_model::case::MetricKey;
 use edgelag_sim::Execution;
 
-use crate::fixtures::thresholds::requiring;
+use crate::fixtures::thresholds::with_thresholds;
 use crate::lab;
 
 /// The assessment of each case, after all its trials.
 pub fn assess_all(text: &str) -> Vec<Assessment> {
     let scenario = lab::load(text);
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-    Results::new(&outcomes).assessments
+    let trials = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true).unwrap();
+    ExperimentResults::new(&trials).assessments
 }
 
 /// The assessment of a scenario that has one case.
 pub fn assess(thresholds: &[&str], text: &str) -> Assessment {
-    let [assessment] = assess_all(&requiring(thresholds, text)).try_into().unwrap();
+    let [assessment] = assess_all(&with_thresholds(thresholds, text))
+        .try_into()
+        .unwrap();
     assessment
 }
 
@@ -27,14 +29,14 @@ pub fn check(threshold: &str, text: &str) -> Check {
 
 /// The first check about this metric.
 #[track_caller]
-pub fn check_of(assessment: &Assessment, metric: MetricKey) -> &Check {
+pub fn check_for(assessment: &Assessment, metric: MetricKey) -> &Check {
     let mut checks = assessment.checks.iter();
     checks
-        .find(|check| check.threshold.selection.metric == metric)
+        .find(|check| check.threshold.selector.metric == metric)
         .unwrap()
 }
 
 #[track_caller]
-pub fn value_of(check: &Check) -> &MetricValue {
+pub fn metric_value(check: &Check) -> &MetricValue {
     check.value.as_ref().unwrap()
 }

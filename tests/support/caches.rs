@@ -26,16 +26,16 @@ pub const FAILING_ORIGIN: &str = r#"
 "#;
 
 /// Reads per key and second in [`batched`].
-pub const READS: f64 = 2.5;
+pub const READ_RATE: f64 = 2.5;
 /// Writes per key and second in [`batched`].
-pub const WRITES: f64 = 0.2;
+pub const WRITE_RATE: f64 = 0.2;
 /// Seconds between batches of purges in [`batched`].
 pub const PERIOD: f64 = 10.0;
 
 /// Readers, writers, cache and store are in one location. The TTL never ends.
 pub fn batched(keys: u32, purge: &str) -> String {
-    let reads = READS * f64::from(keys);
-    let writes = WRITES * f64::from(keys);
+    let reads = READ_RATE * f64::from(keys);
+    let writes = WRITE_RATE * f64::from(keys);
     format!(
         r#"
         trials = {TRIALS}
@@ -57,13 +57,13 @@ pub fn batched(keys: u32, purge: &str) -> String {
 }
 
 /// Twenty keys with these rates each, for a number of seconds.
-pub fn twenty_keys(caches: &str, reads: f64, writes: f64, seconds: u32) -> ScenarioText {
+pub fn twenty_keys(caches: &str, read_rate: f64, write_rate: f64, seconds: u32) -> ScenarioText {
     scenario()
         .seed(50)
         .times("0s", &format!("{seconds}s"))
         .keys("count = 20, popularity = 'uniform'")
         .replicas("origin", "single = {}")
         .with(caches)
-        .readers("app", &format!("{}/s", 20.0 * reads))
-        .writers("origin", &format!("{}/s", 20.0 * writes))
+        .readers("app", &format!("{}/s", 20.0 * read_rate))
+        .writers("origin", &format!("{}/s", 20.0 * write_rate))
 }

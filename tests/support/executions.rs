@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use edgelag_model::case::Case;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, TrialError, run_trial};
 
 /// Each write in an overloaded queue can have a timer for hints or gossip. The default limit would
@@ -17,7 +17,7 @@ pub enum Agreement {
     TooLongToCompare,
     SameEvents,
     /// Only a trial that is split by location saves events.
-    DirectSavesEvents,
+    PartitionedSavesEvents,
 }
 
 /// Asserts that all counts and the fingerprint are equal.
@@ -28,7 +28,7 @@ pub fn assert_executions_agree(case: &Case) -> Agreement {
 
     // Progress is reported every 16,384 events.
     let lasts_nanoseconds = case.duration.as_nanos() < 1_000;
-    let most_reports = if lasts_nanoseconds { 20 } else { 10_000 };
+    let max_reports = if lasts_nanoseconds { 20 } else { 10_000 };
     // Threads share the locations or the keys of a trial.
     let is_divisible = !case.needs_time_order() || case.key_groups(3) > 1;
     let thread_counts: &[usize] = if is_divisible { &[1, 3] } else { &[1] };
@@ -36,17 +36,17 @@ pub fn assert_executions_agree(case: &Case) -> Agreement {
     let mut agreement = Agreement::SameEvents;
     for trial in 0..case.rounds.first() {
         let reports = AtomicU32::new(0);
-        let is_short = |_| reports.fetch_add(1, Ordering::Relaxed) < most_reports;
-        let general = match run_trial(case, trial, Execution::General, 1, &is_short) {
-            Ok(general) => general,
+        let within_budget = |_| reports.fetch_add(1, Ordering::Relaxed) < max_reports;
+        let sequential = match run_trial(case, trial, Execution::Sequential, 1, &within_budget) {
+            Ok(sequential) => sequential,
             Err(TrialError::Canceled) => {
                 assert!(lasts_nanoseconds, "trial {trial} does not end");
                 return Agreement::TooLongToCompare;
             }
             Err(overrun @ TrialError::Overrun(_)) => {
-                let direct = run_trial(case, trial, Execution::Direct, 1, &|_| true);
+                let partitioned = run_trial(case, trial, Execution::Partitioned, 1, &|_| true);
                 assert_eq!(
-                    direct.err(),
+                    partitioned.err(),
                     Some(overrun),
                     "both executions must be stopped alike"
                 );
@@ -56,23 +56,23 @@ pub fn assert_executions_agree(case: &Case) -> Agreement {
 
         let mut events = None;
         for &threads in thread_counts {
-            let direct = run_trial(case, trial, Execution::Direct, threads, &|_| true)
+            let partitioned = run_trial(case, trial, Execution::Partitioned, threads, &|_| true)
                 .expect("it has the same queues");
             assert_eq!(
-                direct.events,
-                *events.get_or_insert(direct.events),
+                partitioned.events,
+                *events.get_or_insert(partitioned.events),
                 "the budget depends on threads"
             );
-            if direct.events != general.events {
-                agreement = Agreement::DirectSavesEvents;
+            if partitioned.events != sequential.events {
+                agreement = Agreement::PartitionedSavesEvents;
             }
 
-            let direct = Observations {
-                events: general.events,
-                ..direct
+            let partitioned = TrialResult {
+                events: sequential.events,
+                ..partitioned
             };
             assert!(
-                direct.to_bytes() == general.to_bytes(),
+                partitioned.to_bytes() == sequential.to_bytes(),
                 "the executions differ in trial {trial}, with {threads} threads"
             );
         }

@@ -5,7 +5,7 @@ pub const ZERO: u64 = 1 << 62;
 
 /// An operation.
 #[derive(Clone, Debug)]
-pub struct Row {
+pub struct HistoryRow {
     pub client: String,
     pub op: String,
     pub key: String,
@@ -14,37 +14,37 @@ pub struct Row {
     pub ok: bool,
     pub version: Option<u64>,
     pub behind: Option<u64>,
-    pub overdue: Option<u64>,
+    pub stale_by: Option<u64>,
 }
 
 /// The rows of an export with the columns of checked reads.
-pub fn parse(bytes: &[u8]) -> Vec<Row> {
+pub fn parse(bytes: &[u8]) -> Vec<HistoryRow> {
     let mut rows = Vec::new();
     for record in csv::Reader::from_reader(bytes).records() {
         let cells = record.unwrap();
-        rows.push(Row {
+        rows.push(HistoryRow {
             client: cells[0].to_owned(),
             op: cells[1].to_owned(),
             key: cells[2].to_owned(),
-            start: time(&cells[4]).unwrap(),
-            end: time(&cells[5]),
+            start: parse_time(&cells[4]).unwrap(),
+            end: parse_time(&cells[5]),
             ok: &cells[6] == "ok",
             version: cells[7].parse().ok(),
             behind: cells[8].parse().ok(),
-            overdue: cells[9].parse().ok(),
+            stale_by: cells[9].parse().ok(),
         });
     }
     rows
 }
 
 /// A time counted from [`ZERO`]. `None` for an empty cell.
-fn time(cell: &str) -> Option<u64> {
+fn parse_time(cell: &str) -> Option<u64> {
     let nanos: i64 = cell.parse().ok()?;
     Some(ZERO.wrapping_add_signed(nanos))
 }
 
-impl Row {
-    pub fn reads(&self) -> bool {
+impl HistoryRow {
+    pub fn is_read(&self) -> bool {
         self.op == "read"
     }
 }

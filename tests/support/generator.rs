@@ -33,9 +33,9 @@ use std::ops::RangeInclusive;
 use proptest::strategy::Strategy;
 
 pub use context::Context;
-use part::{Part, all, maybe, number, one_of, set};
-use policy::Policy;
-pub use sample::Sample;
+use part::{SettingsStrategy, all, maybe, number, one_of, set};
+use policy::PolicyStrategy;
+pub use sample::GeneratedScenario;
 
 /// A group of settings that scenarios have only if the property allows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -139,8 +139,8 @@ enum Clock {
 #[derive(Clone, Debug)]
 enum Edit {
     Remove(String),
-    Add(Part),
-    AddInContext(fn(&Context) -> Part),
+    Add(SettingsStrategy),
+    AddInContext(fn(&Context) -> SettingsStrategy),
 }
 
 /// A set of scenarios. Each has a namespace `kv`, and clients `users` of it.
@@ -149,7 +149,7 @@ pub struct Scenarios {
     clock: Clock,
     trials: RangeInclusive<usize>,
     replicas: RangeInclusive<usize>,
-    policies: Vec<Policy>,
+    policies: Vec<PolicyStrategy>,
     mixes: &'static [&'static str],
     /// Operations per second at each edge, with [`Clock::Seconds`].
     rates: RangeInclusive<usize>,
@@ -212,7 +212,7 @@ impl Scenarios {
             .sometimes(Feature::StoreRepairs, 80)
     }
 
-    /// Many reads and few writes, of which a small sample saves most: see [`Sample::sampled`].
+    /// Many reads and few writes, of which a small sample saves most: see [`GeneratedScenario::sampled`].
     pub fn read_heavy() -> Scenarios {
         Scenarios::any_policy()
             .mixes(&[
@@ -283,7 +283,7 @@ impl Scenarios {
             .replicas(2..=4)
             .policies(
                 &[
-                    &[policy::single as Policy, policy::single_per_key],
+                    &[policy::single as PolicyStrategy, policy::single_per_key],
                     policy::ALL,
                 ]
                 .concat(),
@@ -335,7 +335,7 @@ impl Scenarios {
     }
 
     /// Each namespace has one of these policies.
-    pub fn policies(mut self, policies: &[Policy]) -> Scenarios {
+    pub fn policies(mut self, policies: &[PolicyStrategy]) -> Scenarios {
         self.policies = policies.to_vec();
         self
     }
@@ -383,14 +383,14 @@ impl Scenarios {
     }
 
     /// Adds settings, which replace those with the same keys.
-    pub fn with(mut self, part: Part) -> Scenarios {
-        self.edits.push(Edit::Add(part));
+    pub fn with(mut self, settings: SettingsStrategy) -> Scenarios {
+        self.edits.push(Edit::Add(settings));
         self
     }
 
     /// As [`Scenarios::with`], for settings that name replicas or edges.
-    pub fn with_in_context(mut self, part: fn(&Context) -> Part) -> Scenarios {
-        self.edits.push(Edit::AddInContext(part));
+    pub fn with_in_context(mut self, build: fn(&Context) -> SettingsStrategy) -> Scenarios {
+        self.edits.push(Edit::AddInContext(build));
         self
     }
 
@@ -401,12 +401,12 @@ impl Scenarios {
     }
 
     /// Replaces a setting or a whole table.
-    pub fn replace(self, key: &str, part: impl Into<Part>) -> Scenarios {
-        self.without(key).with(set(key, part))
+    pub fn replace(self, key: &str, value: impl Into<SettingsStrategy>) -> Scenarios {
+        self.without(key).with(set(key, value))
     }
 
     /// The `users` at each edge begin an operation every 100 ms, with a random phase: exactly 100
-    /// after the warm-up. See [`Sample::regular_operations`].
+    /// after the warm-up. See [`GeneratedScenario::regular_operations`].
     pub fn with_regular_arrivals(self) -> Scenarios {
         self.replace("client.users.arrivals", set("every", "100ms"))
     }
@@ -420,20 +420,20 @@ impl Scenarios {
     ///
     /// With a shrunk scenario if `property` panics, and if too many scenarios are invalid.
     #[track_caller]
-    pub fn check(&self, cases: usize, mut property: impl FnMut(&Sample)) -> usize {
+    pub fn check(&self, cases: usize, mut property: impl FnMut(&GeneratedScenario)) -> usize {
         runner::check(&self.strategy(), cases, &mut property)
     }
 
-    fn strategy(&self) -> impl Strategy<Value = Sample> + use<> {
+    fn strategy(&self) -> impl Strategy<Value = GeneratedScenario> + use<> {
         let scenarios = self.clone();
         Context::strategy(self).prop_flat_map(move |context| {
-            let settings = scenarios.edited(scenarios.settings(&context), &context);
+            let settings = scenarios.apply_edits(scenarios.settings(&context), &context);
             (settings.into_strategy(), client::trace_file(&context))
-                .prop_map(|(settings, trace)| Sample::new(settings, trace))
+                .prop_map(|(settings, trace)| GeneratedScenario::new(settings, trace))
         })
     }
 
-    fn settings(&self, context: &Context) -> Part {
+    fn settings(&self, context: &Context) -> SettingsStrategy {
         all([
             set("trials", number(self.trials.clone())),
             duration(context),
@@ -449,7 +449,7 @@ impl Scenarios {
         ])
     }
 
-    fn edited(&self, mut settings: Part, context: &Context) -> Part {
+    fn apply_edits(&self, mut settings: SettingsStrategy, context: &Context) -> SettingsStrategy {
         for edit in &self.edits {
             settings = match edit {
                 Edit::Remove(key) => settings.without(key),
@@ -461,7 +461,7 @@ impl Scenarios {
     }
 }
 
-fn duration(context: &Context) -> Part {
+fn duration(context: &Context) -> SettingsStrategy {
     match context.clock {
         Clock::Seconds => all([set("warmup", "2s"), set("duration", "12s")]),
         Clock::Coarse => all([
@@ -474,7 +474,7 @@ fn duration(context: &Context) -> Part {
 
 /// Shrinking drops the settings that a failure does not need, and makes the others simple.
 #[test]
-fn a_false_property_fails_with_a_small_scenario() {
+fn failing_property_shrinks_to_small_scenario() {
     let false_property = || {
         Scenarios::any_policy()
             .allow(&[Feature::Caches, Feature::Outages, Feature::Faults])

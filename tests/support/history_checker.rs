@@ -7,20 +7,20 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug)]
 pub struct Op {
     pub client: String,
-    pub writes: bool,
+    pub is_write: bool,
     pub key: String,
     pub value: String,
     pub start: u64,
     pub end: u64,
     pub version: u32,
-    pub reported: Reported,
+    pub reported: ReportedCheck,
 }
 
 /// The program's verdict on an operation. Numbers are empty for writes.
 #[derive(Clone, Debug, Default)]
-pub struct Reported {
+pub struct ReportedCheck {
     pub missed_versions: String,
-    pub overdue_nanos: String,
+    pub stale_by_nanos: String,
     pub violated: BTreeSet<String>,
 }
 
@@ -32,14 +32,14 @@ pub fn parse(csv: &[u8]) -> Vec<Op> {
         lines.next(),
         Some("client,op,key,value,start_ns,end_ns,ok,version,behind,stale_by_ns,violations")
     );
-    lines.filter_map(op).collect()
+    lines.filter_map(parse_op).collect()
 }
 
-fn op(line: &str) -> Option<Op> {
+fn parse_op(line: &str) -> Option<Op> {
     let cells: Vec<&str> = line.split(',').collect();
     let [
         client,
-        what,
+        kind,
         key,
         value,
         start,
@@ -47,15 +47,15 @@ fn op(line: &str) -> Option<Op> {
         ok,
         version,
         behind,
-        overdue,
+        stale_by,
         violated,
     ] = cells[..]
     else {
         panic!("{line}")
     };
 
-    assert!(["read", "write", "delete"].contains(&what), "{line}");
-    match (ok, what) {
+    assert!(["read", "write", "delete"].contains(&kind), "{line}");
+    match (ok, kind) {
         ("ok", _) | ("info", "write" | "delete") => {}
         ("fail", _) => return None,
         _ => panic!("{line}"),
@@ -68,23 +68,27 @@ fn op(line: &str) -> Option<Op> {
         .collect();
     Some(Op {
         client: client.to_owned(),
-        writes: what != "read",
+        is_write: kind != "read",
         key: key.to_owned(),
         value: value.to_owned(),
-        start: time(start),
+        start: parse_time(start),
         // The time of completion is unknown.
-        end: if ok == "info" { u64::MAX } else { time(end) },
+        end: if ok == "info" {
+            u64::MAX
+        } else {
+            parse_time(end)
+        },
         version: version.parse().expect("a number"),
-        reported: Reported {
+        reported: ReportedCheck {
             missed_versions: behind.to_owned(),
-            overdue_nanos: overdue.to_owned(),
+            stale_by_nanos: stale_by.to_owned(),
             violated,
         },
     })
 }
 
 /// Shifts times that may be negative to positive values.
-fn time(nanos: &str) -> u64 {
+fn parse_time(nanos: &str) -> u64 {
     nanos.parse::<i64>().expect("a time").wrapping_add(1 << 62) as u64
 }
 
@@ -92,22 +96,22 @@ fn time(nanos: &str) -> u64 {
 /// with their commit: k'(r) = #{w : v(w) > v(r), commit(w) ≤ start(r)} and t'(r) = start(r) − the
 /// least of these commits. Without delays, the put of an update may commit at the start of its own
 /// get. Such a write is not missed.
-pub fn missed(ops: &[Op], at: usize) -> (u64, u64) {
-    let read = &ops[at];
+pub fn missed(ops: &[Op], index: usize) -> (u64, u64) {
+    let read = &ops[index];
     let mut count = 0;
-    let mut overdue = 0;
+    let mut stale_by = 0;
     for (position, op) in ops.iter().enumerate() {
-        let is_newer = op.writes && op.key == read.key && op.version > read.version;
-        if is_newer && op.end <= read.start && !before(ops, at, position) {
+        let is_newer = op.is_write && op.key == read.key && op.version > read.version;
+        if is_newer && op.end <= read.start && !precedes(ops, index, position) {
             count += 1;
-            overdue = overdue.max(read.start - op.end);
+            stale_by = stale_by.max(read.start - op.end);
         }
     }
-    (count, overdue)
+    (count, stale_by)
 }
 
 /// Whether one operation of a client had completed when another one began.
-fn before(ops: &[Op], first: usize, second: usize) -> bool {
+fn precedes(ops: &[Op], first: usize, second: usize) -> bool {
     let order = |position: usize| (ops[position].start, ops[position].end, position);
     ops[first].client == ops[second].client
         && ops[first].end <= ops[second].start
@@ -117,7 +121,9 @@ fn before(ops: &[Op], first: usize, second: usize) -> bool {
 /// The guarantees that each operation violated.
 pub fn violated(ops: &[Op]) -> Vec<BTreeSet<String>> {
     let sessions = Sessions::new(ops);
-    (0..ops.len()).map(|at| sessions.broken_by(at)).collect()
+    (0..ops.len())
+        .map(|index| sessions.violations_at(index))
+        .collect()
 }
 
 /// A history, with the positions of its operations by client and of its writes by key and version.
@@ -133,7 +139,7 @@ impl<'h> Sessions<'h> {
         let mut writes = BTreeMap::new();
         for (position, op) in ops.iter().enumerate() {
             by_client.entry(&op.client).or_default().push(position);
-            if op.writes {
+            if op.is_write {
                 writes.insert((op.key.as_str(), op.version), position);
             }
         }
@@ -145,24 +151,24 @@ impl<'h> Sessions<'h> {
     }
 
     /// The operations that the same client had completed when this one began.
-    fn earlier(&self, at: usize) -> impl Iterator<Item = &Op> {
-        self.by_client[self.ops[at].client.as_str()]
+    fn predecessors(&self, index: usize) -> impl Iterator<Item = &Op> {
+        self.by_client[self.ops[index].client.as_str()]
             .iter()
-            .filter(move |&&position| before(self.ops, position, at))
+            .filter(move |&&position| precedes(self.ops, position, index))
             .map(|&position| &self.ops[position])
     }
 
     /// Those earlier operations that had a newer version of the key of `than`.
-    fn earlier_and_newer(&self, at: usize, than: &Op) -> impl Iterator<Item = &Op> {
-        self.earlier(at)
-            .filter(move |op| op.key == than.key && op.version > than.version)
+    fn newer_predecessors(&self, index: usize, target: &Op) -> impl Iterator<Item = &Op> {
+        self.predecessors(index)
+            .filter(move |op| op.key == target.key && op.version > target.version)
     }
 
-    fn broken_by(&self, at: usize) -> BTreeSet<String> {
-        let op = &self.ops[at];
+    fn violations_at(&self, index: usize) -> BTreeSet<String> {
+        let op = &self.ops[index];
         let mut violated = BTreeSet::new();
-        for newer in self.earlier_and_newer(at, op) {
-            let guarantee = match (newer.writes, op.writes) {
+        for newer in self.newer_predecessors(index, op) {
+            let guarantee = match (newer.is_write, op.is_write) {
                 (true, true) => "monotonic_writes",
                 (false, true) => "writes_follow_reads",
                 (true, false) => "read_your_writes",
@@ -170,20 +176,20 @@ impl<'h> Sessions<'h> {
             };
             violated.insert(guarantee.to_owned());
         }
-        if op.writes {
+        if op.is_write {
             return violated;
         }
 
         // A client that has seen the write of another one must also see what preceded that write.
-        for read in self.earlier(at).filter(|earlier| !earlier.writes) {
-            let Some(&seen) = self.writes.get(&(read.key.as_str(), read.version)) else {
+        for read in self.predecessors(index).filter(|earlier| !earlier.is_write) {
+            let Some(&observed_write) = self.writes.get(&(read.key.as_str(), read.version)) else {
                 continue;
             };
-            if self.ops[seen].client == op.client {
+            if self.ops[observed_write].client == op.client {
                 continue;
             }
-            for newer in self.earlier_and_newer(seen, op) {
-                let guarantee = if newer.writes {
+            for newer in self.newer_predecessors(observed_write, op) {
+                let guarantee = if newer.is_write {
                     "monotonic_writes"
                 } else {
                     "writes_follow_reads"
@@ -230,22 +236,22 @@ pub fn is_linearizable(ops: &[Op]) -> bool {
 fn is_key_linearizable(ops: &[&Op]) -> bool {
     const INITIAL: Zone = Zone { end: -1, start: -1 };
     let mut zones: BTreeMap<&str, Zone> = BTreeMap::from([("", INITIAL)]);
-    let mut begun: BTreeMap<&str, u64> = BTreeMap::from([("", 0)]);
-    for write in ops.iter().filter(|op| op.writes) {
+    let mut write_starts: BTreeMap<&str, u64> = BTreeMap::from([("", 0)]);
+    for write in ops.iter().filter(|op| op.is_write) {
         let zone = Zone {
             end: i128::from(write.end),
             start: i128::from(write.start),
         };
         let earlier = zones.insert(&write.value, zone);
         assert!(earlier.is_none(), "values differ: {write:?}");
-        begun.insert(&write.value, write.start);
+        write_starts.insert(&write.value, write.start);
     }
 
-    for read in ops.iter().filter(|op| !op.writes) {
+    for read in ops.iter().filter(|op| !op.is_write) {
         let Some(zone) = zones.get_mut(read.value.as_str()) else {
             return false;
         };
-        if read.end < begun[read.value.as_str()] {
+        if read.end < write_starts[read.value.as_str()] {
             return false;
         }
         zone.end = zone.end.min(i128::from(read.end));

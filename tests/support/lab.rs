@@ -2,14 +2,16 @@
 
 use indoc::indoc;
 
-use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Scope, Summary};
+use edgelag_experiment::{
+    self as experiment, CaseTrials, CurvePoint, Curves, Scope, Summary, SummaryRow,
+};
 use edgelag_model::case::{Case, MetricDefinition, MetricKey, MetricName, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Scenario, Setting};
-use edgelag_sim::counters::{NamespaceTally, Observations, StationTally};
+use edgelag_sim::counters::{NamespaceCounters, StationCounters, TrialResult};
 use edgelag_sim::{Execution, History, record_trial};
 use edgelag_stats as stats;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 
 use crate::cards;
 
@@ -21,14 +23,14 @@ const T_975: f64 = 2.093_024;
 pub const RESOLUTION: f64 = 0.001;
 
 /// The results of one case of a scenario with one namespace.
-pub struct Finding {
+pub struct CaseResult {
     pub label: String,
     pub curves: Curves,
     summary: Summary,
-    tallies: Vec<NamespaceTally>,
+    counters: Vec<NamespaceCounters>,
     station_scopes: Vec<Scope>,
     /// By trial and station.
-    stations: Vec<Vec<StationTally>>,
+    stations: Vec<Vec<StationCounters>>,
 }
 
 /// Loads a valid scenario. The only file that it may name is `rtt.csv`.
@@ -39,8 +41,8 @@ pub fn load(text: &str) -> Scenario {
 
 /// As [`load`], for a scenario that names another file.
 #[track_caller]
-pub fn load_with_file(text: &str, file: &str) -> Scenario {
-    match try_load(text, file) {
+pub fn load_with_file(text: &str, contents: &str) -> Scenario {
+    match try_load(text, contents) {
         Ok(scenario) => scenario,
         Err(error) => panic!("{error}\n{text}"),
     }
@@ -60,11 +62,11 @@ pub fn load_with(text: &str, settings: &[String]) -> Scenario {
 
 /// Loads a scenario or returns its error messages. Every file that it names, except for
 /// the workloads of cards, has the content `file`.
-pub fn try_load(text: &str, file: &str) -> Result<Scenario, String> {
-    let loaded = scenario::load("case.toml", text.as_bytes(), &[], &|name| {
-        cards::open(name).or_else(|_| Ok(file.into()))
+pub fn try_load(text: &str, contents: &str) -> Result<Scenario, String> {
+    let result = scenario::load("case.toml", text.as_bytes(), &[], &|name| {
+        cards::open(name).or_else(|_| Ok(contents.into()))
     });
-    loaded.map_err(|failure| failure.to_string())
+    result.map_err(|failure| failure.to_string())
 }
 
 /// Round trips in milliseconds from a leader to five locations, including its own.
@@ -85,16 +87,16 @@ const RTT_CSV: &str = indoc! {"
 
 /// The measurements of the trials of a scenario of one case.
 #[track_caller]
-pub fn trials(text: &str) -> Vec<Observations> {
-    match experiment::run(&load(text).cases, 1, Execution::Direct, &|_| true) {
-        Ok(mut outcomes) => outcomes.remove(0).trials,
+pub fn trials(text: &str) -> Vec<TrialResult> {
+    match experiment::run(&load(text).cases, 1, Execution::Partitioned, &|_| true) {
+        Ok(mut cases) => cases.remove(0).trials,
         Err(error) => panic!("{error}\n{text}"),
     }
 }
 
 /// The first trial of a scenario of one case.
 #[track_caller]
-pub fn trial(text: &str) -> Observations {
+pub fn trial(text: &str) -> TrialResult {
     trials(text).remove(0)
 }
 
@@ -106,31 +108,31 @@ pub fn first_history(case: &Case) -> History {
 }
 
 /// All measurements of a trial as a text, but for the number of events, in which executions differ.
-pub fn without_events(observations: &Observations) -> String {
-    let mut observations = observations.clone();
-    observations.events = 0;
-    format!("{observations:?}")
+pub fn without_events(result: &TrialResult) -> String {
+    let mut result = result.clone();
+    result.events = 0;
+    format!("{result:?}")
 }
 
 /// The estimates of a scenario of one case.
 #[track_caller]
-pub fn rows(text: &str) -> Vec<Row> {
+pub fn rows(text: &str) -> Vec<SummaryRow> {
     let scenario = load(text);
-    match experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true) {
-        Ok(outcomes) => all_rows(&outcomes),
+    match experiment::run(&scenario.cases, 2, Execution::Partitioned, &|_| true) {
+        Ok(cases) => all_rows(&cases),
         Err(error) => panic!("{error}\n{text}"),
     }
 }
 
 /// The trials of all cases.
 #[track_caller]
-pub fn outcomes(scenario: &Scenario) -> Vec<CaseTrials<'_>> {
-    experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("the trials end")
+pub fn run_cases(scenario: &Scenario) -> Vec<CaseTrials<'_>> {
+    experiment::run(&scenario.cases, 2, Execution::Partitioned, &|_| true).expect("the trials end")
 }
 
 /// The estimates of all cases.
-pub fn all_rows(outcomes: &[CaseTrials]) -> Vec<Row> {
-    experiment::summarize(outcomes).rows().cloned().collect()
+pub fn all_rows(cases: &[CaseTrials]) -> Vec<SummaryRow> {
+    experiment::summarize(cases).rows().cloned().collect()
 }
 
 /// The metric with this name. Fails the test if there is none.
@@ -144,13 +146,13 @@ pub fn metric_named(name: &str) -> MetricName {
 
 /// The measure with these names in `summary.csv`. Fails the test if there is none.
 #[track_caller]
-pub fn measure(op: &str, metric: &str, stat: &str) -> MetricKey {
+pub fn metric_key(op: &str, metric: &str, stat: &str) -> MetricKey {
     let metric = metric_named(metric);
     let Some(&op) = metric
         .definition()
         .ops
         .iter()
-        .find(|known| known.name() == op)
+        .find(|candidate| candidate.name() == op)
     else {
         panic!("`{metric}` has no operation `{op}`");
     };
@@ -168,52 +170,62 @@ pub fn measure(op: &str, metric: &str, stat: &str) -> MetricKey {
 /// Finds estimates by their names in `summary.csv`.
 pub trait FindByName {
     /// The estimate of the only case over all locations. Fails the test if the names are no
-    /// [`measure`].
-    fn find(&self, namespace: &str, op: &str, metric: &str, stat: &str) -> Option<Estimate>;
+    /// [`metric_key`].
+    fn find(&self, namespace: &str, op: &str, metric: &str, stat: &str)
+    -> Option<IntervalEstimate>;
 }
 
 impl FindByName for Summary {
     #[track_caller]
-    fn find(&self, namespace: &str, op: &str, metric: &str, stat: &str) -> Option<Estimate> {
+    fn find(
+        &self,
+        namespace: &str,
+        op: &str,
+        metric: &str,
+        stat: &str,
+    ) -> Option<IntervalEstimate> {
         let scope = match namespace {
             "*" => Scope::ALL,
             name => Scope::for_namespace(name),
         };
-        let row = self.get("", &scope, measure(op, metric, stat))?;
+        let row = self.get("", &scope, metric_key(op, metric, stat))?;
         Some(row.estimate)
     }
 }
 
 /// Runs a scenario of one case.
-pub fn run(text: &str) -> Finding {
+pub fn run(text: &str) -> CaseResult {
     run_all(&load(text)).pop().expect("a scenario has a case")
 }
 
 /// Runs a scenario of one case in the given execution.
-pub fn run_by(execution: Execution, text: &str) -> Finding {
+pub fn run_with_execution(execution: Execution, text: &str) -> CaseResult {
     let scenario = load(text);
-    let outcomes = experiment::run(&scenario.cases, 2, execution, &|_| true);
-    Finding::new(outcomes.expect("it applies").remove(0))
+    let cases = experiment::run(&scenario.cases, 2, execution, &|_| true);
+    CaseResult::new(cases.expect("it applies").remove(0))
 }
 
 /// Runs all cases of a scenario.
-pub fn run_all(scenario: &Scenario) -> Vec<Finding> {
-    outcomes(scenario).into_iter().map(Finding::new).collect()
+pub fn run_all(scenario: &Scenario) -> Vec<CaseResult> {
+    run_cases(scenario)
+        .into_iter()
+        .map(CaseResult::new)
+        .collect()
 }
 
-impl Finding {
-    fn new(outcome: CaseTrials) -> Finding {
-        Finding {
-            label: outcome.case.label.clone(),
-            curves: experiment::curves(&outcome).remove(0),
-            summary: experiment::summarize(std::slice::from_ref(&outcome)),
-            station_scopes: outcome
+impl CaseResult {
+    fn new(trials: CaseTrials) -> CaseResult {
+        CaseResult {
+            label: trials.case.label.clone(),
+            curves: experiment::curves(&trials).remove(0),
+            summary: experiment::summarize(std::slice::from_ref(&trials)),
+            station_scopes: trials
                 .case
                 .stations
                 .iter()
-                .map(|station| Scope::from_station(outcome.case, station))
+                .map(|station| Scope::from_station(trials.case, station))
                 .collect(),
-            stations: outcome
+            stations: trials
                 .trials
                 .iter()
                 .map(|trial| {
@@ -224,7 +236,7 @@ impl Finding {
                         .collect()
                 })
                 .collect(),
-            tallies: outcome
+            counters: trials
                 .trials
                 .into_iter()
                 .map(|mut trial| trial.namespaces.remove(0).total)
@@ -232,7 +244,7 @@ impl Finding {
         }
     }
 
-    pub fn read(&self, metric: &str, stat: &str) -> Estimate {
+    pub fn read(&self, metric: &str, stat: &str) -> IntervalEstimate {
         self.metric("read", metric, stat)
     }
 
@@ -246,39 +258,43 @@ impl Finding {
         );
     }
 
-    pub fn write(&self, metric: &str, stat: &str) -> Estimate {
+    pub fn write(&self, metric: &str, stat: &str) -> IntervalEstimate {
         self.metric("write", metric, stat)
     }
 
     /// The share of these operations that succeeded.
-    pub fn availability(&self, op: &str) -> Estimate {
+    pub fn availability(&self, op: &str) -> IntervalEstimate {
         complement(self.metric(op, "error_rate", "rate"))
     }
 
     /// The share of flows that missed their own write. Only one client may have such flows.
     #[track_caller]
-    pub fn missed_own_writes(&self) -> Estimate {
-        let wanted = measure("*", "flow_failures", "read_your_writes");
+    pub fn missed_own_writes(&self) -> IntervalEstimate {
+        let key = metric_key("*", "flow_failures", "read_your_writes");
         let mut rows = self.summary.rows();
-        let mut is_wanted = |row: &&Row| row.is_overall() && row.measure() == wanted;
-        let row = rows.find(&mut is_wanted).expect("no flow reads its write");
-        assert!(rows.find(is_wanted).is_none(), "several flows do");
+        let mut is_match = |row: &&SummaryRow| row.is_overall() && row.metric_key() == key;
+        let row = rows.find(&mut is_match).expect("no flow reads its write");
+        assert!(rows.find(is_match).is_none(), "several flows do");
         row.estimate
     }
 
-    pub fn metric(&self, op: &str, metric: &str, stat: &str) -> Estimate {
+    pub fn metric(&self, op: &str, metric: &str, stat: &str) -> IntervalEstimate {
         self.summary
-            .get(&self.label, &self.curves.scope(), measure(op, metric, stat))
+            .get(
+                &self.label,
+                &self.curves.scope(),
+                metric_key(op, metric, stat),
+            )
             .unwrap_or_else(|| panic!("no row {op} {metric} {stat}"))
             .estimate
     }
 
     /// A statistic of the link or of the only station of a location.
-    pub fn site(&self, location: &str, metric: &str, stat: &str) -> Estimate {
+    pub fn site(&self, location: &str, metric: &str, stat: &str) -> IntervalEstimate {
         if metric == "egress" {
-            return self.of_servers(&Scope::ALL.at(location), metric, stat);
+            return self.station_metric(&Scope::ALL.at(location), metric, stat);
         }
-        self.of_servers(
+        self.station_metric(
             &self.station_scopes[self.only_station(location)],
             metric,
             stat,
@@ -286,78 +302,87 @@ impl Finding {
     }
 
     /// A statistic of the station with this scope.
-    pub fn of_servers(&self, scope: &Scope, metric: &str, stat: &str) -> Estimate {
+    pub fn station_metric(&self, scope: &Scope, metric: &str, stat: &str) -> IntervalEstimate {
         self.summary
-            .get(&self.label, scope, measure("*", metric, stat))
+            .get(&self.label, scope, metric_key("*", metric, stat))
             .unwrap_or_else(|| panic!("no row {scope:?} {metric} {stat}"))
             .estimate
     }
 
     fn only_station(&self, location: &str) -> usize {
-        let is_there =
+        let is_at_location =
             |&position: &usize| self.station_scopes[position].location() == Some(location);
-        let found: Vec<usize> = (0..self.station_scopes.len()).filter(is_there).collect();
-        assert_eq!(found.len(), 1, "stations at {location}");
-        found[0]
+        let matches: Vec<usize> = (0..self.station_scopes.len())
+            .filter(is_at_location)
+            .collect();
+        assert_eq!(matches.len(), 1, "stations at {location}");
+        matches[0]
     }
 
     /// The share of the requests to the only station of a location that had to wait.
-    pub fn waits(&self, location: &str) -> Estimate {
+    pub fn queued_fraction(&self, location: &str) -> IntervalEstimate {
         let station = self.only_station(location);
-        let tallies = self.stations.iter().map(|trial| &trial[station]);
-        let waited = tallies.map(|tally| {
-            let all = tally.waits.count();
-            (all - tally.waits.count_up_to(0), all)
+        let trial_counters = self.stations.iter().map(|trial| &trial[station]);
+        let counts = trial_counters.map(|counters| {
+            let total = counters.waits.count();
+            (total - counters.waits.count_up_to(0), total)
         });
-        stats::share(&waited.collect::<Vec<_>>(), u64::MAX).expect("something was counted")
+        stats::fraction_with_interval(&counts.collect::<Vec<_>>(), u64::MAX)
+            .expect("something was counted")
     }
 
     /// The counts of each trial.
-    pub fn each<T>(&self, of: impl Fn(&NamespaceTally) -> T) -> impl Iterator<Item = T> {
-        self.tallies.iter().map(of)
+    pub fn per_trial<T>(
+        &self,
+        extract: impl Fn(&NamespaceCounters) -> T,
+    ) -> impl Iterator<Item = T> {
+        self.counters.iter().map(extract)
     }
 
     /// A share without a row in the summary.
-    pub fn share(&self, of: impl Fn(&NamespaceTally) -> (u64, u64)) -> Estimate {
-        let counts: Vec<(u64, u64)> = self.each(of).collect();
-        stats::share(&counts, u64::MAX).expect("something was counted")
+    pub fn fraction(&self, extract: impl Fn(&NamespaceCounters) -> (u64, u64)) -> IntervalEstimate {
+        let counts: Vec<(u64, u64)> = self.per_trial(extract).collect();
+        stats::fraction_with_interval(&counts, u64::MAX).expect("something was counted")
     }
 
     /// A ratio of a sum and a count without a row in the summary.
-    pub fn ratio(&self, of: impl Fn(&NamespaceTally) -> (f64, u64)) -> Estimate {
-        let sums: Vec<(f64, u64)> = self.each(of).collect();
-        stats::ratio(&sums).expect("something was counted")
+    pub fn ratio(&self, extract: impl Fn(&NamespaceCounters) -> (f64, u64)) -> IntervalEstimate {
+        let sums: Vec<(f64, u64)> = self.per_trial(extract).collect();
+        stats::ratio_with_interval(&sums).expect("something was counted")
     }
 
     /// The share of reads forwarded to the replicas.
-    pub fn origin_fraction(&self) -> Estimate {
-        self.share(|tally| (tally.all.origin_requests, reads(tally)))
+    pub fn origin_fraction(&self) -> IntervalEstimate {
+        self.fraction(|counters| (counters.all.origin_requests, reads(counters)))
     }
 
     /// The share of reads that miss at least `versions`.
-    pub fn behind_by(&self, versions: usize) -> Estimate {
+    pub fn behind_by(&self, versions: usize) -> IntervalEstimate {
         match versions {
             0 => panic!("all reads are"),
-            _ => complement(at(&self.curves.behind, (versions - 1) as f64)),
+            _ => complement(value_at(
+                &self.curves.versions_behind,
+                (versions - 1) as f64,
+            )),
         }
     }
 
     /// The share of reads that are overdue by more than `seconds`.
-    pub fn overdue_by(&self, seconds: f64) -> Estimate {
+    pub fn stale_by(&self, seconds: f64) -> IntervalEstimate {
         let nanos = (seconds * 1e9) as u64;
-        self.share(|tally| {
+        self.fraction(|counters| {
             (
-                tally.overdue.count() - tally.overdue.count_up_to(nanos),
-                reads(tally),
+                counters.overdue.count() - counters.overdue.count_up_to(nanos),
+                reads(counters),
             )
         })
     }
 
     /// The share of random reads that are stale `millis` after a commit.
-    pub fn stale_after(&self, millis: f64) -> Estimate {
+    pub fn stale_after(&self, millis: f64) -> IntervalEstimate {
         let nanos = (millis * 1e6) as u64;
-        self.share(|tally| {
-            let later = &tally.thresholds.later;
+        self.fraction(|counters| {
+            let later = &counters.thresholds.later;
             let fresh_by_then = if nanos == 0 {
                 0
             } else {
@@ -365,7 +390,7 @@ impl Finding {
             };
             (
                 later.count() - fresh_by_then,
-                later.count() + tally.thresholds.at_once,
+                later.count() + counters.thresholds.at_once,
             )
         })
     }
@@ -373,50 +398,50 @@ impl Finding {
     /// The share of fresh reads at one point of the visibility curve of a source. Takes the nearest
     /// point within 0.1%, because points between configured delays are moved to where counts are
     /// exact.
-    pub fn fresh_at(&self, source: &str, from: &str, seconds: f64) -> Estimate {
-        let off = |at: f64| (at - seconds).abs();
+    pub fn fresh_at(&self, source: &str, from: &str, seconds: f64) -> IntervalEstimate {
+        let distance = |at: f64| (at - seconds).abs();
         let points = self
             .curves
             .visibility
             .iter()
             .filter(|p| (p.source, p.from) == (source, from));
-        let found = points.filter(|p| off(p.at) <= 1e-9 + 1.1e-3 * seconds);
-        let found = found.min_by(|a, b| off(a.at).total_cmp(&off(b.at)));
-        found
+        let candidates = points.filter(|p| distance(p.at) <= 1e-9 + 1.1e-3 * seconds);
+        let nearest = candidates.min_by(|a, b| distance(a.at).total_cmp(&distance(b.at)));
+        nearest
             .unwrap_or_else(|| panic!("no {source} at {seconds} s"))
             .fresh
     }
 }
 
 /// Number of reads and of stale reads, including the reads of updates.
-pub fn count_stale(tally: &NamespaceTally) -> (u64, u64) {
-    let [read, update] = [OpKind::Read, OpKind::Update].map(|kind| tally.all.op(kind).checked);
+pub fn count_stale(counters: &NamespaceCounters) -> (u64, u64) {
+    let [read, update] = [OpKind::Read, OpKind::Update].map(|kind| counters.all.op(kind).checked);
     (read.reads + update.reads, read.stale + update.stale)
 }
 
 /// Number of checked reads.
-pub fn reads(tally: &NamespaceTally) -> u64 {
-    tally.all.op(OpKind::Read).checked.reads
+pub fn reads(counters: &NamespaceCounters) -> u64 {
+    counters.all.op(OpKind::Read).checked.reads
 }
 
 /// A point of a curve over integers; the last one beyond its end.
-fn at(curve: &[CurvePoint], wanted: f64) -> Estimate {
-    let point = curve.iter().rfind(|point| point.at <= wanted);
+fn value_at(curve: &[CurvePoint], x: f64) -> IntervalEstimate {
+    let point = curve.iter().rfind(|point| point.at <= x);
     point.expect("curves begin at 0").estimate
 }
 
 /// The complementary share.
-pub fn complement(share: Estimate) -> Estimate {
-    Estimate {
-        value: 1.0 - share.value,
-        interval: share.interval.map(|(lo, hi)| (1.0 - hi, 1.0 - lo)),
-        ..share
+pub fn complement(fraction: IntervalEstimate) -> IntervalEstimate {
+    IntervalEstimate {
+        value: 1.0 - fraction.value,
+        interval: fraction.interval.map(|(lo, hi)| (1.0 - hi, 1.0 - lo)),
+        ..fraction
     }
 }
 
 /// Converts to milliseconds.
-pub fn millis(seconds: Estimate) -> Estimate {
-    Estimate {
+pub fn millis(seconds: IntervalEstimate) -> IntervalEstimate {
+    IntervalEstimate {
         value: seconds.value * 1e3,
         interval: seconds.interval.map(|(lo, hi)| (lo * 1e3, hi * 1e3)),
         ..seconds
@@ -425,7 +450,7 @@ pub fn millis(seconds: Estimate) -> Estimate {
 
 /// The standard error over trials. Uses the longer side of the interval, because it may be cut at 0
 /// or 1.
-pub fn standard_error(estimate: &Estimate) -> f64 {
+pub fn standard_error(estimate: &IntervalEstimate) -> f64 {
     assert_eq!(estimate.trials, TRIALS);
     let (lo, hi) = estimate.interval.expect("many trials have an interval");
     (hi - estimate.value).max(estimate.value - lo) / T_975
@@ -433,38 +458,48 @@ pub fn standard_error(estimate: &Estimate) -> f64 {
 
 /// Asserts agreement within four standard errors, and within 0.5% unless the value is small.
 #[track_caller]
-pub fn agrees(what: &str, estimate: Estimate, expected: f64) {
-    agrees_but_for(what, estimate, expected, 0.0);
+pub fn agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
+    agrees_with_slack(label, estimate, expected, 0.0);
 }
 
 /// As [`agrees`], for values from a histogram.
 #[track_caller]
-pub fn agrees_in_resolution(what: &str, estimate: Estimate, expected: f64) {
-    agrees_but_for(what, estimate, expected, RESOLUTION * expected);
+pub fn agrees_within_resolution(label: &str, estimate: IntervalEstimate, expected: f64) {
+    agrees_with_slack(label, estimate, expected, RESOLUTION * expected);
 }
 
 /// As [`agrees`], with a known systematic deviation of at most `slack`.
 #[track_caller]
-pub fn agrees_but_for(what: &str, estimate: Estimate, expected: f64, slack: f64) {
-    agrees_within(0.005, what, estimate, expected, slack);
+pub fn agrees_with_slack(label: &str, estimate: IntervalEstimate, expected: f64, slack: f64) {
+    agrees_within(0.005, label, estimate, expected, slack);
 }
 
 /// As [`agrees`], with another relative tolerance.
 #[track_caller]
-pub fn agrees_within(share: f64, what: &str, estimate: Estimate, expected: f64, slack: f64) {
-    let off = (estimate.value - expected).abs();
+pub fn agrees_within(
+    tolerance: f64,
+    label: &str,
+    estimate: IntervalEstimate,
+    expected: f64,
+    slack: f64,
+) {
+    let deviation = (estimate.value - expected).abs();
     let error = standard_error(&estimate);
-    let z = if off == 0.0 { 0.0 } else { off / error };
+    let z = if deviation == 0.0 {
+        0.0
+    } else {
+        deviation / error
+    };
     let comparison = format!(
-        "{what}: {:.7} for {expected:.7}, z = {z:.2}, {:+.3}%",
+        "{label}: {:.7} for {expected:.7}, z = {z:.2}, {:+.3}%",
         estimate.value,
         (estimate.value / expected - 1.0) * 100.0
     );
     println!("{comparison}");
 
-    assert!(off <= 4.0 * error + slack, "{comparison}");
+    assert!(deviation <= 4.0 * error + slack, "{comparison}");
     assert!(
-        expected < 0.01 || off <= share * expected + slack,
+        expected < 0.01 || deviation <= tolerance * expected + slack,
         "{comparison}"
     );
 }

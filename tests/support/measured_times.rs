@@ -4,20 +4,20 @@ use edgelag_base::dist::{Dist, DistSpec, WeightedSpec};
 use edgelag_base::{Duration, RngStream};
 
 /// A log-normal part of the distribution of the measured times. Times are in ms.
-pub struct Hump {
+pub struct MixtureComponent {
     pub weight: f64,
     pub median: f64,
     pub sigma: f64,
 }
 
 /// The distribution has two humps, and a heavy tail with a Pareto distribution.
-pub const HUMPS: [Hump; 2] = [
-    Hump {
+pub const MODES: [MixtureComponent; 2] = [
+    MixtureComponent {
         weight: 0.8,
         median: 10.0,
         sigma: 0.25,
     },
-    Hump {
+    MixtureComponent {
         weight: 0.18,
         median: 90.0,
         sigma: 0.12,
@@ -29,27 +29,27 @@ pub const TAIL_SHAPE: f64 = 2.5;
 
 /// Samples of the distribution in nanoseconds.
 pub fn samples(count: usize) -> Vec<u64> {
-    let mut parts = Vec::new();
-    for Hump {
+    let mut components = Vec::new();
+    for MixtureComponent {
         weight,
         median,
         sigma,
-    } in HUMPS
+    } in MODES
     {
         let median = Duration::from_millis_f64(median);
-        let of = Dist::new(DistSpec::Lognormal { median, sigma }).unwrap();
-        parts.push(WeightedSpec { weight, of });
+        let dist = Dist::new(DistSpec::Lognormal { median, sigma }).unwrap();
+        components.push(WeightedSpec { weight, of: dist });
     }
     let tail = DistSpec::Pareto {
         min: Duration::from_millis_f64(TAIL_MIN),
         shape: TAIL_SHAPE,
     };
-    parts.push(WeightedSpec {
+    components.push(WeightedSpec {
         weight: TAIL_WEIGHT,
         of: Dist::new(tail).unwrap(),
     });
 
-    let distribution = Dist::new(DistSpec::Mixture(parts)).unwrap();
+    let distribution = Dist::new(DistSpec::Mixture(components)).unwrap();
     let mut rng = RngStream::for_trial(5, 0).rng();
     (0..count)
         .map(|_| distribution.sample(&mut rng).as_nanos())

@@ -17,10 +17,10 @@ pub fn millis() -> impl Iterator<Item = u64> {
 }
 
 /// `head`, and a line for each time, which is made from the number of the line and the time.
-pub fn lines(head: &str, line: impl Fn(usize, u64) -> String) -> String {
-    let mut text = head.to_owned();
+pub fn lines(header: &str, format_line: impl Fn(usize, u64) -> String) -> String {
+    let mut text = header.to_owned();
     for (number, time) in millis().enumerate() {
-        text += &line(number, time);
+        text += &format_line(number, time);
         text.push('\n');
     }
     text
@@ -97,12 +97,12 @@ fn request_samples() -> Vec<(&'static str, String)> {
 }
 
 /// A log in the combined format. Each line ends with fields that contain the time.
-fn access_log(further_fields: impl Fn(u64) -> String) -> String {
+fn access_log(extra_fields: impl Fn(u64) -> String) -> String {
     lines("", |number, time| {
         let address = format!("10.0.0.{}", number % 2);
         let date = format!("21/Dec/2026:08:40:{:02} +0530", number % 60);
-        let further = further_fields(time);
-        format!(r#"{address} - - [{date}] "GET /{number} HTTP/1.1" 200 512 "-" "a b" {further}"#)
+        let extra = extra_fields(time);
+        format!(r#"{address} - - [{date}] "GET /{number} HTTP/1.1" 200 512 "-" "a b" {extra}"#)
     })
 }
 
@@ -158,9 +158,9 @@ fn round_trip_samples() -> Vec<(&'static str, String)> {
 }
 
 /// A request at this second after 8:00 on a day of December, followed by the user's own fields.
-pub fn line(address: &str, day: u32, second: usize, own: &str) -> String {
+pub fn line(address: &str, day: u32, second: usize, extra_fields: &str) -> String {
     format!(
-        "{address} - - [{day:02}/Dec/2026:08:{:02}:{:02} +0000] \"GET /k HTTP/1.1\" 200 512 \"-\" \"c\" {own}\n",
+        "{address} - - [{day:02}/Dec/2026:08:{:02}:{:02} +0000] \"GET /k HTTP/1.1\" 200 512 \"-\" \"c\" {extra_fields}\n",
         second / 60,
         second % 60
     )
@@ -169,6 +169,6 @@ pub fn line(address: &str, day: u32, second: usize, own: &str) -> String {
 /// 10 requests a second for 200 s.
 pub fn log() -> String {
     (0..2000)
-        .map(|at| line("10.0.0.1", 21, at / 10, "0.010"))
+        .map(|index| line("10.0.0.1", 21, index / 10, "0.010"))
         .collect()
 }

@@ -10,7 +10,7 @@ const WIDTHS: [u16; 95] = [
     222, 833, 556, 556, 556, 556, 333, 500, 278, 556, 500, 722, 500, 500, 500, 334, 260, 334, 584,
 ];
 /// The same for other characters: that of a digit.
-const USUAL_WIDTH: u16 = 556;
+const FALLBACK_WIDTH: u16 = 556;
 /// Bold text is about this much wider.
 const BOLD_FACTOR: f64 = 1.08;
 
@@ -25,7 +25,7 @@ struct Text {
 
 impl Text {
     /// Reads an element, from its attributes on.
-    fn read(element: &str) -> Text {
+    fn parse(element: &str) -> Text {
         let (attributes, rest) = element.split_once('>').expect("a tag ends");
         let (content, _) = rest.split_once("</text>").expect("a text ends");
         let content = content
@@ -38,7 +38,7 @@ impl Text {
             .replace("&amp;", "&");
 
         let size = number(attributes, "font-size");
-        let mut width = size * content.chars().map(width_of).sum::<f64>();
+        let mut width = size * content.chars().map(char_width).sum::<f64>();
         if attribute(attributes, "font-weight") == Some("bold") {
             width *= BOLD_FACTOR;
         }
@@ -65,7 +65,7 @@ impl Text {
         }
     }
 
-    fn touches(&self, other: &Text) -> bool {
+    fn overlaps(&self, other: &Text) -> bool {
         self.left < other.right
             && other.left < self.right
             && self.top < other.bottom
@@ -74,9 +74,9 @@ impl Text {
 }
 
 /// As a share of the font size.
-fn width_of(character: char) -> f64 {
+fn char_width(character: char) -> f64 {
     let position = (character as usize).wrapping_sub(' ' as usize);
-    f64::from(*WIDTHS.get(position).unwrap_or(&USUAL_WIDTH)) / 1000.0
+    f64::from(*WIDTHS.get(position).unwrap_or(&FALLBACK_WIDTH)) / 1000.0
 }
 
 fn attribute<'t>(attributes: &'t str, name: &str) -> Option<&'t str> {
@@ -89,13 +89,16 @@ fn number(attributes: &str, name: &str) -> f64 {
     text.parse().expect("it is a number")
 }
 
-fn texts(svg: &str) -> Vec<Text> {
-    svg.split("<text").skip(1).map(Text::read).collect()
+fn parse_texts(svg: &str) -> Vec<Text> {
+    svg.split("<text").skip(1).map(Text::parse).collect()
 }
 
 /// All texts of a picture in one line, so that a sentence is found wherever it is broken.
 pub fn words(svg: &str) -> String {
-    let lines: Vec<String> = texts(svg).into_iter().map(|text| text.content).collect();
+    let lines: Vec<String> = parse_texts(svg)
+        .into_iter()
+        .map(|text| text.content)
+        .collect();
     lines.join(" ")
 }
 
@@ -108,14 +111,17 @@ fn defects(svg: &str) -> Vec<String> {
     for drawing in drawings {
         let width = number(drawing, "width");
         let height = number(drawing, "height");
-        let texts = texts(drawing);
+        let texts = parse_texts(drawing);
 
         for (position, text) in texts.iter().enumerate() {
             let name = &text.content;
             if text.left < 0.0 || text.top < 0.0 || text.right > width || text.bottom > height {
                 defects.push(format!("{name:?} leaves the picture"));
             }
-            for other in texts[..position].iter().filter(|other| other.touches(text)) {
+            for other in texts[..position]
+                .iter()
+                .filter(|other| other.overlaps(text))
+            {
                 defects.push(format!("{name:?} touches {:?}", other.content));
             }
         }
@@ -126,16 +132,16 @@ fn defects(svg: &str) -> Vec<String> {
 
 /// Asserts that the texts of a picture have no `defects`.
 #[track_caller]
-pub fn assert_texts_have_room(name: &str, svg: &str) {
+pub fn assert_labels_fit(name: &str, svg: &str) {
     let defects = defects(svg);
     assert!(defects.is_empty(), "{name}:\n{}", defects.join("\n"));
 }
 
 /// Asserts the same, and that none of them had to be shortened for that.
 #[track_caller]
-pub fn assert_clear_texts(name: &str, svg: &str) {
-    assert_texts_have_room(name, svg);
-    for text in texts(svg) {
+pub fn assert_labels_legible(name: &str, svg: &str) {
+    assert_labels_fit(name, svg);
+    for text in parse_texts(svg) {
         assert!(
             !text.content.contains('…'),
             "{name}: {:?} is cut",

@@ -26,5 +26,5 @@ pub fn assert_generated(path: &str, text: &str) {
 pub fn has_extension(name: &str, extension: &str) -> bool {
     Path::new(name)
         .extension()
-        .is_some_and(|found| found == extension)
+        .is_some_and(|actual| actual == extension)
 }

@@ -161,17 +161,17 @@ impl ScenarioText {
         } = self;
 
         let list = |locations: &str| format!("{:?}", locations.split(' ').collect::<Vec<_>>());
-        let mut own: Vec<&str> = self
+        let mut custom_locations: Vec<&str> = self
             .clients
             .iter()
             .flat_map(|[_, locations, _]| locations.split(' '))
             .collect();
-        own.extend(self.replicas.split(' '));
-        own.retain(|name| name.starts_with(char::is_lowercase) && !name.contains(':'));
-        own.sort_unstable();
-        own.dedup();
+        custom_locations.extend(self.replicas.split(' '));
+        custom_locations.retain(|name| name.starts_with(char::is_lowercase) && !name.contains(':'));
+        custom_locations.sort_unstable();
+        custom_locations.dedup();
 
-        let own: String = own
+        let custom_locations: String = custom_locations
             .iter()
             .map(|name| format!("locations.own.{name} = {{}}\n"))
             .collect();
@@ -179,7 +179,7 @@ impl ScenarioText {
 
         let mut text = formatdoc! {"
             {head}trials = {trials}
-            {own}network = {{ {network} }}
+            {custom_locations}network = {{ {network} }}
             namespace.{namespace} = {{ keys = {{ {keys} }}, replicas = {replicas}, \
             visibility = {{ {visibility} }}{more} }}
         "};

@@ -23,18 +23,18 @@ pub fn stored(name: &str) -> Data {
 #[track_caller]
 pub fn assert_text(text: impl AsRef<str>, expected: impl IntoData) {
     // `raw` turns off wildcards, and leaves backslashes and line ends as they are.
-    assert_data_eq!(redacted(text.as_ref()), expected.raw());
+    assert_data_eq!(redact_version(text.as_ref()), expected.raw());
 }
 
 /// As [`assert_text`], but `[..]` in the snapshot matches any part of a line. For times, sizes of
 /// memory and other numbers that depend on the machine.
 #[track_caller]
 pub fn assert_text_like(text: impl AsRef<str>, expected: impl IntoData) {
-    assert_data_eq!(redacted(text.as_ref()), expected);
+    assert_data_eq!(redact_version(text.as_ref()), expected);
 }
 
 /// Replaces the version of the program, so that a release changes no snapshot.
-fn redacted(text: &str) -> String {
+fn redact_version(text: &str) -> String {
     let version = env!("CARGO_PKG_VERSION");
     text.replace(&format!("edgelag {version}"), "edgelag [VERSION]")
         .replace(&format!("this is {version}"), "this is [VERSION]")

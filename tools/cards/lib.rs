@@ -9,18 +9,18 @@ use comfy_table::{CellAlignment, ContentArrangement, Table};
 
 use edgelag_cli::terminal::wrap;
 use edgelag_cli::{CliError, cores};
-use edgelag_experiment::{self as experiment, Check, Results};
+use edgelag_experiment::{self as experiment, Check, ExperimentResults};
 use edgelag_model::case::Case;
 use edgelag_model::topology;
 use edgelag_report::format_estimate;
 use edgelag_scenario::{Preset, Scenario, Setting};
 use edgelag_sim::Execution;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 
 use published::{PublishedFigure, PublishedFigures, published_for};
 
 /// The folder with one scenario for each preset: the workload that its published values are for.
-const WORKLOADS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/workloads");
+const WORKLOAD_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/workloads");
 
 /// The width of a card, in columns.
 const WIDTH: u16 = 80;
@@ -36,17 +36,17 @@ pub fn card(preset: &Preset) -> Result<String, CliError> {
     let mut card = format!("{}: {}\n", preset.name, preset.about);
 
     if !published.figures.is_empty() {
-        card += &comparison(preset, &[], &published.figures)?;
+        card += &render_comparison(preset, &[], &published.figures)?;
     } else if published.workloads.is_empty() {
         card += &format!("No published figure: {}\n", published.reason);
     }
     for workload in &published.workloads {
         card += &format!("\nWith {}:\n", workload.with);
-        card += &comparison(preset, &workload.settings, &workload.figures)?;
+        card += &render_comparison(preset, &workload.settings, &workload.figures)?;
     }
 
-    if let Some(count) = count_of_fitted(&published) {
-        card += &format!("\n{count}\n");
+    if let Some(summary) = fit_summary(&published) {
+        card += &format!("\n{summary}\n");
     }
 
     card.push('\n');
@@ -54,13 +54,13 @@ pub fn card(preset: &Preset) -> Result<String, CliError> {
 }
 
 /// How many values agree by construction, and how many test the preset. `None` without values.
-fn count_of_fitted(published: &PublishedFigures) -> Option<String> {
+fn fit_summary(published: &PublishedFigures) -> Option<String> {
     let total = published.all().count();
     if total == 0 {
         return None;
     }
 
-    let fitted = published.all().filter(|figure| figure.fitted).count();
+    let fitted = published.all().filter(|entry| entry.fitted).count();
     let mut text = format!(
         "Values that test the preset: {} of {total}.",
         total - fitted
@@ -72,43 +72,43 @@ fn count_of_fitted(published: &PublishedFigures) -> Option<String> {
 }
 
 /// The table of the values of one workload, with its notes.
-fn comparison(
+fn render_comparison(
     preset: &Preset,
     settings: &[String],
-    figures: &[PublishedFigure],
+    published_values: &[PublishedFigure],
 ) -> Result<String, CliError> {
-    let mut measured = Vec::new();
-    for of_region in figures.chunk_by(|a, b| a.region == b.region) {
-        measured.extend(measure(preset, settings, of_region)?);
+    let mut checks = Vec::new();
+    for region_values in published_values.chunk_by(|a, b| a.region == b.region) {
+        checks.extend(measure(preset, settings, region_values)?);
     }
-    Ok(table(figures, &measured))
+    Ok(render_table(published_values, &checks))
 }
 
 /// Measures published values of the same region in one run. The results are in their order.
 fn measure(
     preset: &Preset,
     settings: &[String],
-    figures: &[PublishedFigure],
+    published_values: &[PublishedFigure],
 ) -> Result<Vec<Option<Check>>, CliError> {
     let mut settings = settings.to_vec();
-    let region = &figures[0].region;
+    let region = &published_values[0].region;
     if !region.is_empty() {
-        let everywhere = load(preset, &settings)?;
-        settings.extend(clients_in(region, &everywhere.cases[0]));
+        let global_scenario = load(preset, &settings)?;
+        settings.extend(region_overrides(region, &global_scenario.cases[0]));
     }
 
     // A threshold selects the row of its metric, and converts the published value to the unit of
     // that row.
-    let thresholds: Vec<String> = figures
+    let thresholds: Vec<String> = published_values
         .iter()
-        .map(|figure| format!("{} <= {}", figure.metric, figure.value))
+        .map(|entry| format!("{} <= {}", entry.metric, entry.value))
         .collect();
     settings.push(format!("require={}", toml::Value::from(thresholds.clone())));
 
     let scenario = load(preset, &settings)?;
-    let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true)
+    let trials = experiment::run(&scenario.cases, cores(), Execution::Partitioned, &|_| true)
         .map_err(CliError::from_run)?;
-    let checks = Results::new(&outcomes).assessments.remove(0).checks;
+    let checks = ExperimentResults::new(&trials).assessments.remove(0).checks;
 
     let mut results = Vec::new();
     for threshold in &thresholds {
@@ -127,7 +127,7 @@ fn load(preset: &Preset, settings: &[String]) -> Result<Scenario, CliError> {
         .collect();
     let text = format!("extends = '{}.toml'", preset.name);
     let files = |name: &str| {
-        let path = Path::new(WORKLOADS).join(name);
+        let path = Path::new(WORKLOAD_DIR).join(name);
         let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
         Ok(text.as_str().into())
     };
@@ -136,10 +136,10 @@ fn load(preset: &Preset, settings: &[String]) -> Result<Scenario, CliError> {
 }
 
 /// The settings that leave only the clients in a region, each city with its own traffic.
-fn clients_in(region: &str, case: &Case) -> [String; 3] {
+fn region_overrides(region: &str, case: &Case) -> [String; 3] {
     let mut rates = toml::Table::new();
     let mut total = 0.0;
-    for stream in &case.populations[0].streams {
+    for stream in &case.client_groups[0].streams {
         let name = &case.locations[stream.location].name;
         if topology::find(name).is_some_and(|city| city.region.name() == region) {
             rates.insert(name.clone(), stream.per_second.into());
@@ -154,7 +154,7 @@ fn clients_in(region: &str, case: &Case) -> [String; 3] {
     ]
 }
 
-fn table(figures: &[PublishedFigure], measured: &[Option<Check>]) -> String {
+fn render_table(published_values: &[PublishedFigure], checks: &[Option<Check>]) -> String {
     let mut table = Table::new();
     table.load_style(UTF8_HORIZONTAL_ONLY);
     table.set_content_arrangement(ContentArrangement::Dynamic);
@@ -162,11 +162,11 @@ fn table(figures: &[PublishedFigure], measured: &[Option<Check>]) -> String {
     table.set_header(["metric", "published", "edgelag", "deviation"]);
 
     let mut notes = Vec::new();
-    for (figure, result) in figures.iter().zip(measured) {
-        let number = note_number(&mut notes, figure.note());
-        let fitted = if figure.fitted { " (fitted)" } else { "" };
-        let label = format!("{}{fitted} [{number}]", figure.label());
-        table.add_row(cells(label, figure, result.as_ref()));
+    for (entry, result) in published_values.iter().zip(checks) {
+        let number = intern_footnote(&mut notes, entry.footnote());
+        let fitted = if entry.fitted { " (fitted)" } else { "" };
+        let label = format!("{}{fitted} [{number}]", entry.label());
+        table.add_row(cells(label, entry, result.as_ref()));
     }
     for column in table.column_iter_mut().skip(1) {
         column.set_cell_alignment(CellAlignment::Right);
@@ -180,38 +180,38 @@ fn table(figures: &[PublishedFigure], measured: &[Option<Check>]) -> String {
 }
 
 /// The number of a note, from 1. Adds the note if it is new.
-fn note_number(notes: &mut Vec<String>, note: String) -> usize {
-    if let Some(position) = notes.iter().position(|known| *known == note) {
+fn intern_footnote(notes: &mut Vec<String>, note: String) -> usize {
+    if let Some(position) = notes.iter().position(|existing| *existing == note) {
         return position + 1;
     }
     notes.push(note);
     notes.len()
 }
 
-fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [String; 4] {
+fn cells(label: String, entry: &PublishedFigure, result: Option<&Check>) -> [String; 4] {
     let Some(Check {
         threshold,
         value: Ok(row),
         ..
     }) = result
     else {
-        let published = figure.value.clone();
+        let published = entry.value.clone();
         return [label, published, "no data".to_owned(), String::new()];
     };
 
-    let measure = threshold.selection.metric;
-    let published = Estimate::without_interval(threshold.limit, 1, 1);
+    let metric = threshold.selector.metric;
+    let published = IntervalEstimate::without_interval(threshold.limit, 1, 1);
     let measured = row.estimate;
     [
         label,
-        format_estimate(&published, measure.unit()),
-        format_estimate(&measured, measure.unit()),
-        deviation(measured.value, published.value),
+        format_estimate(&published, metric.unit()),
+        format_estimate(&measured, metric.unit()),
+        format_deviation(measured.value, published.value),
     ]
 }
 
 /// The relative difference, marked if it is large.
-fn deviation(measured: f64, published: f64) -> String {
+fn format_deviation(measured: f64, published: f64) -> String {
     if published == 0.0 {
         let text = if measured == 0.0 { "0%" } else { "! not 0" };
         return text.to_owned();

@@ -17,18 +17,18 @@ fn main() -> ExitCode {
 }
 
 fn print_cards() -> Result<(), CliError> {
-    let mut chosen = Vec::new();
+    let mut selected_presets = Vec::new();
     for name in std::env::args().skip(1) {
         let Some(preset) = preset_named(&name) else {
             return Err(CliError::user(format!("unknown preset `{name}`")));
         };
-        chosen.push(preset);
+        selected_presets.push(preset);
     }
-    if chosen.is_empty() {
-        chosen.extend(presets());
+    if selected_presets.is_empty() {
+        selected_presets.extend(presets());
     }
 
-    for preset in chosen {
+    for preset in selected_presets {
         print_bytes(edgelag_cards::card(preset)?.as_bytes())?;
     }
     Ok(())

@@ -55,8 +55,8 @@ pub(crate) struct PublishedFigure {
 impl PublishedFigures {
     /// The values of all workloads.
     pub(crate) fn all(&self) -> impl Iterator<Item = &PublishedFigure> {
-        let of_workloads = self.workloads.iter().flat_map(|workload| &workload.figures);
-        self.figures.iter().chain(of_workloads)
+        let workload_values = self.workloads.iter().flat_map(|workload| &workload.figures);
+        self.figures.iter().chain(workload_values)
     }
 }
 
@@ -71,7 +71,7 @@ impl PublishedFigure {
     }
 
     /// Source and date, and the reason for a deviation.
-    pub(crate) fn note(&self) -> String {
+    pub(crate) fn footnote(&self) -> String {
         let mut note = format!("{}, {}", self.source, self.date);
         if !self.reason.is_empty() {
             note += &format!("; {}", self.reason);
@@ -82,7 +82,7 @@ impl PublishedFigure {
 
 /// The values of a preset; none if `cards.toml` does not name it.
 pub(crate) fn published_for(preset: &str) -> PublishedFigures {
-    let mut all: BTreeMap<String, PublishedFigures> =
+    let mut entries: BTreeMap<String, PublishedFigures> =
         toml::from_str(include_str!("cards.toml")).expect("the cards are valid TOML");
-    all.remove(preset).unwrap_or_default()
+    entries.remove(preset).unwrap_or_default()
 }

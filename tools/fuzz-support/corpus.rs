@@ -9,13 +9,13 @@ use edgelag_scenario::{presets, starter_scenario};
 use crate::input::Input;
 
 /// The checkout.
-const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+const REPO_ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// All inputs that once triggered a defect, and the scenarios of this repository.
 pub fn read_corpus() -> Vec<Input> {
-    let root = Path::new(ROOT);
-    let mut inputs = read_folder(&root.join("tools/fuzz/corpus"));
-    inputs.extend(read_folder(&root.join("scenarios")));
+    let root = Path::new(REPO_ROOT);
+    let mut inputs = read_scenarios(&root.join("tools/fuzz/corpus"));
+    inputs.extend(read_scenarios(&root.join("scenarios")));
     inputs.extend(presets().iter().map(|preset| Input {
         text: starter_scenario(preset).into_bytes(),
         files: BTreeMap::new(),
@@ -24,22 +24,22 @@ pub fn read_corpus() -> Vec<Input> {
 }
 
 /// The scenarios of a folder, in the order of their names.
-fn read_folder(folder: &Path) -> Vec<Input> {
-    let files = read_files(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+fn read_scenarios(dir: &Path) -> Vec<Input> {
+    let files = read_files(dir).unwrap_or_else(|error| panic!("{}: {error}", dir.display()));
 
     let mut inputs = Vec::new();
     for (name, text) in &files {
         if Path::new(name).extension() == Some("toml".as_ref()) {
-            inputs.push(with_named_files(text, &files));
+            inputs.push(with_referenced_files(text, &files));
         }
     }
     inputs
 }
 
 /// The contents of the files in a folder, by name.
-fn read_files(folder: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
+fn read_files(dir: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
     let mut files = BTreeMap::new();
-    for entry in fs::read_dir(folder)? {
+    for entry in fs::read_dir(dir)? {
         let entry = entry?;
         if entry.path().is_file() {
             let name = entry.file_name().to_string_lossy().into_owned();
@@ -50,10 +50,10 @@ fn read_files(folder: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
 }
 
 /// A scenario with those files of its folder that it names.
-fn with_named_files(bytes: &[u8], folder: &BTreeMap<String, Vec<u8>>) -> Input {
+fn with_referenced_files(bytes: &[u8], siblings: &BTreeMap<String, Vec<u8>>) -> Input {
     let text = String::from_utf8_lossy(bytes);
     let mut files = BTreeMap::new();
-    for (file, content) in folder {
+    for (file, content) in siblings {
         if text.contains(&format!("\"{file}\"")) {
             files.insert(file.clone(), content.clone());
         }

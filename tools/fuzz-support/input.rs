@@ -58,7 +58,7 @@ impl Input {
     }
 
     /// `None` if the scenario is not valid TOML.
-    pub(crate) fn tree(&self) -> Option<toml::Table> {
+    pub(crate) fn parse_toml(&self) -> Option<toml::Table> {
         std::str::from_utf8(&self.text).ok()?.parse().ok()
     }
 }

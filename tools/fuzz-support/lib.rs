@@ -17,4 +17,4 @@ pub use input::Input;
 pub use mutate::Mutator;
 pub use oracles::{check_load, check_run};
 pub use process::peak_memory_kib;
-pub use random::{damage_binary, damage_text, for_each_seed, one_of, seeded_rng};
+pub use random::{corrupt_binary, corrupt_text, for_each_seed, one_of, seeded_rng};

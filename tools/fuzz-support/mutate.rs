@@ -7,19 +7,19 @@ use toml::{Table, Value};
 use edgelag_base::Rng;
 
 use crate::input::Input;
-use crate::random::{damage_text, one_of};
+use crate::random::{corrupt_text, one_of};
 use crate::tree::{self, Path};
 use crate::{tables, thresholds, values};
 
 /// An input of the corpus that is valid TOML.
-struct Parsed<'c> {
+struct ParsedInput<'c> {
     input: &'c Input,
     tree: Table,
 }
 
 /// Damages the inputs of a corpus.
 pub struct Mutator<'c> {
-    scenarios: Vec<Parsed<'c>>,
+    scenarios: Vec<ParsedInput<'c>>,
     /// The files that any input names.
     files: Vec<&'c Vec<u8>>,
 }
@@ -29,8 +29,8 @@ impl<'c> Mutator<'c> {
         let mut scenarios = Vec::new();
         let mut files = Vec::new();
         for input in corpus {
-            if let Some(tree) = input.tree() {
-                scenarios.push(Parsed { input, tree });
+            if let Some(tree) = input.parse_toml() {
+                scenarios.push(ParsedInput { input, tree });
             }
             files.extend(input.files.values());
         }
@@ -38,14 +38,14 @@ impl<'c> Mutator<'c> {
     }
 
     /// Creates one damaged input.
-    pub fn input(&self, rng: &mut Rng) -> Input {
+    pub fn generate(&self, rng: &mut Rng) -> Input {
         let base = one_of(&self.scenarios, rng);
         self.mutate_tree(base.input, base.tree.clone(), rng)
     }
 
     /// Damages any input; `None` if its scenario is not valid TOML.
     pub fn mutate(&self, input: &Input, rng: &mut Rng) -> Option<Input> {
-        Some(self.mutate_tree(input, input.tree()?, rng))
+        Some(self.mutate_tree(input, input.parse_toml()?, rng))
     }
 
     fn mutate_tree(&self, base: &Input, mut tree: Table, rng: &mut Rng) -> Input {
@@ -54,7 +54,7 @@ impl<'c> Mutator<'c> {
             shorten(&mut tree, rng);
         }
         for _ in 0..*one_of(&[1, 1, 1, 2, 3, 4], rng) {
-            self.change(&mut tree, rng);
+            self.mutate_once(&mut tree, rng);
         }
         let mut input = Input {
             text: toml::to_string(&tree).unwrap_or_default().into_bytes(),
@@ -65,54 +65,54 @@ impl<'c> Mutator<'c> {
             input.add_setting(&setting);
         }
         if rng.random_bool(0.1) {
-            input.add_setting(&self.setting(rng));
+            input.add_setting(&self.random_override(rng));
         }
         if rng.random_bool(0.3) {
             for file in input.files.values_mut() {
-                tables::damage(file, &self.files, rng);
+                tables::mutate(file, &self.files, rng);
             }
         }
         if rng.random_bool(0.05) {
-            damage_text(&mut input.text, rng);
+            corrupt_text(&mut input.text, rng);
         }
         input
     }
 
     /// Makes one random change.
-    fn change(&self, scenario: &mut Table, rng: &mut Rng) {
-        let path = any_path(scenario, rng);
+    fn mutate_once(&self, scenario: &mut Table, rng: &mut Rng) {
+        let path = random_path(scenario, rng);
         match rng.random_range(0..10) {
             0..=3 => {
                 if let Some(value) = tree::get_mut(scenario, &path) {
-                    values::change(value, rng);
+                    values::mutate(value, rng);
                 }
             }
-            4..=6 => self.copy_from_another(scenario, path, rng),
+            4..=6 => self.crossover(scenario, path, rng),
             7 => tree::remove(scenario, &path),
-            8 => tree::repeat(scenario, &path, *one_of(&[1, 1, 1, 2, 30, 1_200], rng)),
+            8 => tree::duplicate(scenario, &path, *one_of(&[1, 1, 1, 2, 30, 1_200], rng)),
             _ => add_threshold(scenario, rng),
         }
     }
 
     /// Copies a value of another scenario: that at `path` if it has one, or else any.
-    fn copy_from_another(&self, scenario: &mut Table, mut path: Path, rng: &mut Rng) {
-        let other = &one_of(&self.scenarios, rng).tree;
-        if tree::get(other, &path).is_none() {
-            path = any_path(other, rng);
+    fn crossover(&self, scenario: &mut Table, mut path: Path, rng: &mut Rng) {
+        let donor = &one_of(&self.scenarios, rng).tree;
+        if tree::get(donor, &path).is_none() {
+            path = random_path(donor, rng);
         }
-        if let Some(value) = tree::get(other, &path) {
+        if let Some(value) = tree::get(donor, &path) {
             tree::put(scenario, &path, value.clone());
         }
     }
 
     /// An assignment with a changed value of another scenario.
-    fn setting(&self, rng: &mut Rng) -> String {
-        let other = &one_of(&self.scenarios, rng).tree;
-        let path = any_path(other, rng);
-        let mut value = tree::get(other, &path)
+    fn random_override(&self, rng: &mut Rng) -> String {
+        let donor = &one_of(&self.scenarios, rng).tree;
+        let path = random_path(donor, rng);
+        let mut value = tree::get(donor, &path)
             .cloned()
             .unwrap_or(Value::Integer(0));
-        values::change(&mut value, rng);
+        values::mutate(&mut value, rng);
 
         let mut text = format!("{}={value}", path.join("."));
         if rng.random_bool(0.1) {
@@ -134,15 +134,15 @@ fn shorten(tree: &mut Table, rng: &mut Rng) {
 
 /// Puts a random threshold before those of the scenario.
 fn add_threshold(scenario: &mut Table, rng: &mut Rng) {
-    let mut thresholds = vec![Value::String(thresholds::threshold(rng))];
-    if let Some(Value::Array(own)) = scenario.get("require") {
-        thresholds.extend_from_slice(own);
+    let mut thresholds = vec![Value::String(thresholds::random_threshold(rng))];
+    if let Some(Value::Array(existing)) = scenario.get("require") {
+        thresholds.extend_from_slice(existing);
     }
     scenario.insert("require".to_owned(), Value::Array(thresholds));
 }
 
 /// A random path. All values are equally likely, whatever their depth.
-fn any_path(scenario: &Table, rng: &mut Rng) -> Path {
+fn random_path(scenario: &Table, rng: &mut Rng) -> Path {
     let paths = tree::paths(scenario);
     if paths.is_empty() {
         return vec!["duration".to_owned()];

@@ -12,15 +12,15 @@ use crate::input::Input;
 use crate::process::{cpu_time, peak_memory_kib, reset_peak_memory};
 
 /// CPU time limit of a check.
-const MOST_TIME: Duration = Duration::from_secs(5);
+const MAX_LOAD_TIME: Duration = Duration::from_secs(5);
 /// Memory limit of a check in KiB.
-const MOST_MEMORY: u64 = 256 << 10;
+const MAX_LOAD_MEMORY_KIB: u64 = 256 << 10;
 /// Scenarios with more operations are not run.
-const MOST_OPERATIONS: f64 = 50_000.0;
+const MAX_OPERATIONS: f64 = 50_000.0;
 /// Scenarios with more keys are not run: allocating a hundred million keys takes seconds.
-const MOST_KEYS: usize = 5_000_000;
+const MAX_KEYS: usize = 5_000_000;
 /// A canceled run must stop within this much CPU time.
-const CANCELLATION_TIME: Duration = Duration::from_secs(10);
+const CANCELLATION_GRACE_PERIOD: Duration = Duration::from_secs(10);
 
 /// Loads a scenario with additional `--set` assignments; `None` if it is invalid.
 ///
@@ -29,13 +29,16 @@ const CANCELLATION_TIME: Duration = Duration::from_secs(10);
 pub fn check_load(input: &Input, overrides: &[&str]) -> Option<Scenario> {
     reset_peak_memory();
     let memory_before = peak_memory_kib();
-    let begun = cpu_time();
+    let started_at = cpu_time();
     let scenario = load_input(input, overrides);
-    let time = cpu_time().saturating_sub(begun);
+    let time = cpu_time().saturating_sub(started_at);
     let memory_kib = peak_memory_kib().saturating_sub(memory_before);
 
-    assert!(time <= MOST_TIME, "loading took {time:?}");
-    assert!(memory_kib <= MOST_MEMORY, "loading took {memory_kib} KiB");
+    assert!(time <= MAX_LOAD_TIME, "loading took {time:?}");
+    assert!(
+        memory_kib <= MAX_LOAD_MEMORY_KIB,
+        "loading took {memory_kib} KiB"
+    );
     scenario
 }
 
@@ -71,9 +74,9 @@ fn is_small(scenario: &Scenario) -> bool {
     let has_few_keys = cases
         .iter()
         .flat_map(|case| &case.namespaces)
-        .all(|namespace| namespace.catalog.count() <= MOST_KEYS);
+        .all(|namespace| namespace.catalog.count() <= MAX_KEYS);
 
-    operations <= MOST_OPERATIONS && has_few_keys
+    operations <= MAX_OPERATIONS && has_few_keys
 }
 
 /// Runs a scenario if it is small, and cancels it after `budget` of CPU time. The run may end with
@@ -86,12 +89,12 @@ pub fn check_run(scenario: &Scenario, budget: Duration) {
         return;
     }
 
-    let begun = cpu_time();
-    let elapsed = || cpu_time().saturating_sub(begun);
-    match run(&scenario.cases, 1, Execution::Direct, &|_| {
+    let started_at = cpu_time();
+    let elapsed = || cpu_time().saturating_sub(started_at);
+    match run(&scenario.cases, 1, Execution::Partitioned, &|_| {
         elapsed() < budget
     }) {
-        Ok(outcomes) => check_estimates(&summarize(&outcomes)),
+        Ok(trials) => check_estimates(&summarize(&trials)),
         Err(error) => {
             // Its message must not panic either.
             error.to_string();
@@ -100,7 +103,7 @@ pub fn check_run(scenario: &Scenario, budget: Duration) {
 
     let time = elapsed();
     assert!(
-        time <= budget + CANCELLATION_TIME,
+        time <= budget + CANCELLATION_GRACE_PERIOD,
         "the run stopped only after {time:?}"
     );
 }
@@ -112,13 +115,13 @@ fn check_estimates(summary: &Summary) {
         let interval = row.estimate.interval;
 
         // Times to recovery may be infinite.
-        let is_endless_recovery = row.metric() == MetricName::Recovery && value == f64::INFINITY;
-        let is_number = value.is_finite() || is_endless_recovery;
+        let never_recovers = row.metric() == MetricName::Recovery && value == f64::INFINITY;
+        let is_number = value.is_finite() || never_recovers;
 
         // Allow for rounding.
-        let slack = 1e-9 * (1.0 + value.abs());
-        let is_within =
-            interval.is_none_or(|(low, high)| low <= value + slack && value <= high + slack);
+        let tolerance = 1e-9 * (1.0 + value.abs());
+        let is_within = interval
+            .is_none_or(|(low, high)| low <= value + tolerance && value <= high + tolerance);
 
         assert!(
             is_number && is_within,

@@ -33,7 +33,7 @@ pub fn one_of<'a, T>(list: &'a [T], rng: &mut Rng) -> &'a T {
 }
 
 /// Changes, removes, duplicates and inserts bytes of a text.
-pub fn damage_text(bytes: &mut Vec<u8>, rng: &mut Rng) {
+pub fn corrupt_text(bytes: &mut Vec<u8>, rng: &mut Rng) {
     for _ in 0..rng.random_range(1..=5) {
         if bytes.is_empty() {
             return;
@@ -52,15 +52,15 @@ pub fn damage_text(bytes: &mut Vec<u8>, rng: &mut Rng) {
             }
             3 => bytes.truncate(start),
             _ => {
-                let sign = *one_of(b"\"'[]{}=#.,\n\r\t\\\0-+eE0", rng);
-                bytes.insert(start, sign);
+                let syntax_char = *one_of(b"\"'[]{}=#.,\n\r\t\\\0-+eE0", rng);
+                bytes.insert(start, syntax_char);
             }
         }
     }
 }
 
 /// Cuts, inserts, duplicates and changes bytes, often to the ends of their range.
-pub fn damage_binary(bytes: &mut Vec<u8>, rng: &mut Rng) {
+pub fn corrupt_binary(bytes: &mut Vec<u8>, rng: &mut Rng) {
     for _ in 0..rng.random_range(1..4) {
         let start = rng.random_range(0..=bytes.len());
         match rng.random_range(0..4) {

@@ -4,7 +4,7 @@ use rand::RngExt;
 
 use edgelag_base::Rng;
 
-use crate::random::{damage_text, one_of};
+use crate::random::{corrupt_text, one_of};
 
 const FIELDS: [&str; 16] = [
     "",
@@ -26,12 +26,12 @@ const FIELDS: [&str; 16] = [
 ];
 
 /// Changes fields and lines of a table, replaces it by another one, or damages its bytes.
-pub(crate) fn damage(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
+pub(crate) fn mutate(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
     if rng.random_bool(0.1) && !others.is_empty() {
         file.clone_from(*one_of(others, rng));
     }
     if rng.random_bool(0.2) {
-        damage_text(file, rng);
+        corrupt_text(file, rng);
         return;
     }
 
@@ -39,7 +39,7 @@ pub(crate) fn damage(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
     let mut rows: Vec<Vec<&str>> = text.lines().map(|line| line.split(',').collect()).collect();
     for _ in 0..rng.random_range(1..=3) {
         if !rows.is_empty() {
-            change_row(&mut rows, rng);
+            mutate_row(&mut rows, rng);
         }
     }
 
@@ -48,7 +48,7 @@ pub(crate) fn damage(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
 }
 
 /// Removes, repeats or extends a row, or replaces one of its fields. It is often the header.
-fn change_row(rows: &mut Vec<Vec<&str>>, rng: &mut Rng) {
+fn mutate_row(rows: &mut Vec<Vec<&str>>, rng: &mut Rng) {
     let row = if rng.random_bool(0.3) {
         0
     } else {

@@ -11,15 +11,15 @@ const OPERATIONS: &[&str] = &["read", "write", "update", "delete", "*", "cost"];
 const LOCATIONS: &[&str] = &["FRA", "SIN", "*", "\\\"", ""];
 const NAMESPACES: &[&str] = &["kv", "settings", "*"];
 const INCIDENTS: &[&str] = &["outage", "users", "*", ""];
-const SIGNS: &[&str] = &["<", "<=", ">", ">=", "==", "!=", ""];
+const OPERATORS: &[&str] = &["<", "<=", ">", ">=", "==", "!=", ""];
 const BOUNDS: &[&str] = &[
     "0", "1", "0.5", "10ms", "1s", "5%", "100%", "1/s", "1kB", "1kB/s", "1 USD", "nan", "",
 ];
 
 /// The text of a threshold.
-pub(crate) fn threshold(rng: &mut Rng) -> String {
+pub(crate) fn random_threshold(rng: &mut Rng) -> String {
     let metric = one_of(METRICS, rng);
-    let labels = labels(rng);
+    let labels = random_labels(rng);
     let name = if rng.random_bool(0.5) {
         one_of(&MetricKey::all().collect::<Vec<_>>(), rng).to_string()
     } else {
@@ -32,13 +32,13 @@ pub(crate) fn threshold(rng: &mut Rng) -> String {
         String::new()
     };
 
-    let sign = one_of(SIGNS, rng);
+    let operator = one_of(OPERATORS, rng);
     let bound = one_of(BOUNDS, rng);
-    format!("{name}{labels}{stat} {sign} {bound}")
+    format!("{name}{labels}{stat} {operator} {bound}")
 }
 
 /// Some labels in braces, or nothing.
-fn labels(rng: &mut Rng) -> String {
+fn random_labels(rng: &mut Rng) -> String {
     let mut labels = Vec::new();
     for (name, probability, values) in [
         ("op", 0.5, OPERATIONS),

@@ -6,32 +6,32 @@ use toml::{Table, Value};
 pub(crate) type Path = Vec<String>;
 
 /// Later items of a list get no paths, so that long lists do not get most of the changes.
-const ITEMS_WITH_PATHS: usize = 20;
+const MAX_ARRAY_ITEMS: usize = 20;
 
 /// The paths of all values, also of tables and lists.
 pub(crate) fn paths(tree: &Table) -> Vec<Path> {
-    let mut found = Vec::new();
+    let mut paths = Vec::new();
     for (key, value) in tree {
-        gather(value, &[], key.clone(), &mut found);
+        collect_paths(value, &[], key.clone(), &mut paths);
     }
-    found
+    paths
 }
 
 /// Adds the path of the value at `key` of `parent`, and the paths below it.
-fn gather(value: &Value, parent: &[String], key: String, found: &mut Vec<Path>) {
+fn collect_paths(value: &Value, parent: &[String], key: String, paths: &mut Vec<Path>) {
     let mut path = parent.to_vec();
     path.push(key);
-    found.push(path.clone());
+    paths.push(path.clone());
 
     match value {
         Value::Table(table) => {
             for (key, value) in table {
-                gather(value, &path, key.clone(), found);
+                collect_paths(value, &path, key.clone(), paths);
             }
         }
         Value::Array(items) => {
-            for (position, item) in (1..=ITEMS_WITH_PATHS).zip(items) {
-                gather(item, &path, position.to_string(), found);
+            for (position, item) in (1..=MAX_ARRAY_ITEMS).zip(items) {
+                collect_paths(item, &path, position.to_string(), paths);
             }
         }
         _ => {}
@@ -39,7 +39,7 @@ fn gather(value: &Value, parent: &[String], key: String, found: &mut Vec<Path>) 
 }
 
 /// The index for a position in a list.
-fn index(position: &str) -> Option<usize> {
+fn parse_index(position: &str) -> Option<usize> {
     position.parse::<usize>().ok()?.checked_sub(1)
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn get<'t>(tree: &'t Table, path: &[String]) -> Option<&'t Value> {
     let mut value = tree.get(first)?;
     for key in rest {
         value = match value {
-            Value::Array(items) => items.get(index(key)?)?,
+            Value::Array(items) => items.get(parse_index(key)?)?,
             other => other.get(key)?,
         };
     }
@@ -60,7 +60,7 @@ pub(crate) fn get_mut<'t>(tree: &'t mut Table, path: &[String]) -> Option<&'t mu
     let mut value = tree.get_mut(first)?;
     for key in rest {
         value = match value {
-            Value::Array(items) => items.get_mut(index(key)?)?,
+            Value::Array(items) => items.get_mut(parse_index(key)?)?,
             other => other.get_mut(key)?,
         };
     }
@@ -75,10 +75,10 @@ pub(crate) fn put(tree: &mut Table, path: &[String], value: Value) {
             tree.insert(key.clone(), value);
         }
         [key, rest @ ..] => {
-            let below = tree
+            let child = tree
                 .entry(key.clone())
                 .or_insert_with(|| Value::Table(Table::new()));
-            match below {
+            match child {
                 Value::Table(table) => put(table, rest, value),
                 other => *other = value,
             }
@@ -89,7 +89,7 @@ pub(crate) fn put(tree: &mut Table, path: &[String], value: Value) {
 /// What contains a value.
 enum Container<'t> {
     Table(&'t mut Table),
-    List(&'t mut Vec<Value>),
+    Array(&'t mut Vec<Value>),
 }
 
 /// The table or list at a path. The empty path is the tree itself.
@@ -99,22 +99,22 @@ fn container<'t>(tree: &'t mut Table, path: &[String]) -> Option<Container<'t>> 
     }
     match get_mut(tree, path)? {
         Value::Table(table) => Some(Container::Table(table)),
-        Value::Array(items) => Some(Container::List(items)),
+        Value::Array(items) => Some(Container::Array(items)),
         _ => None,
     }
 }
 
 pub(crate) fn remove(tree: &mut Table, path: &[String]) {
-    let Some((last, above)) = path.split_last() else {
+    let Some((last, parent)) = path.split_last() else {
         return;
     };
 
-    match container(tree, above) {
+    match container(tree, parent) {
         Some(Container::Table(table)) => {
             table.remove(last);
         }
-        Some(Container::List(items)) => {
-            if let Some(index) = index(last)
+        Some(Container::Array(items)) => {
+            if let Some(index) = parse_index(last)
                 && index < items.len()
             {
                 items.remove(index);
@@ -125,21 +125,21 @@ pub(crate) fn remove(tree: &mut Table, path: &[String]) {
 }
 
 /// Adds copies of a value: at the end of its list, or under new keys of its table.
-pub(crate) fn repeat(tree: &mut Table, path: &[String], copies: usize) {
+pub(crate) fn duplicate(tree: &mut Table, path: &[String], copies: usize) {
     let Some(value) = get(tree, path).cloned() else {
         return;
     };
-    let Some((last, above)) = path.split_last() else {
+    let Some((last, parent)) = path.split_last() else {
         return;
     };
 
-    match container(tree, above) {
+    match container(tree, parent) {
         Some(Container::Table(table)) => {
             for number in 0..copies {
                 table.insert(format!("{last}-{number}"), value.clone());
             }
         }
-        Some(Container::List(items)) => items.extend(std::iter::repeat_n(value, copies)),
+        Some(Container::Array(items)) => items.extend(std::iter::repeat_n(value, copies)),
         None => {}
     }
 }

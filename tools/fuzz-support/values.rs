@@ -79,9 +79,9 @@ const WORDS: [&str; 24] = [
 ];
 
 /// Replaces a value, usually by one of the same type.
-pub(crate) fn change(value: &mut Value, rng: &mut Rng) {
+pub(crate) fn mutate(value: &mut Value, rng: &mut Rng) {
     *value = match value {
-        Value::String(text) if rng.random_bool(0.8) => Value::String(changed_text(text, rng)),
+        Value::String(text) if rng.random_bool(0.8) => Value::String(mutate_string(text, rng)),
         Value::Integer(number) if rng.random_bool(0.4) => {
             Value::Integer(number.saturating_mul(*one_of(&[-1, 2, 3, 10, 100], rng)))
         }
@@ -89,34 +89,34 @@ pub(crate) fn change(value: &mut Value, rng: &mut Rng) {
         Value::Float(_) if rng.random_bool(0.8) => Value::Float(*one_of(&NUMBERS, rng)),
         Value::Boolean(flag) if rng.random_bool(0.8) => Value::Boolean(!*flag),
         Value::Array(items) if !items.is_empty() && rng.random_bool(0.8) => {
-            let at = rng.random_range(0..items.len());
-            change(&mut items[at], rng);
+            let index = rng.random_range(0..items.len());
+            mutate(&mut items[index], rng);
             Value::Array(items.clone())
         }
-        _ => any(rng),
+        _ => random_value(rng),
     };
 }
 
 /// A value of any type.
-fn any(rng: &mut Rng) -> Value {
+fn random_value(rng: &mut Rng) -> Value {
     match rng.random_range(0..8) {
         0 => Value::Integer(*one_of(&INTEGERS, rng)),
         1 => Value::Float(*one_of(&[f64::NAN, f64::INFINITY, 0.5, -0.0], rng)),
         2 => Value::Boolean(rng.random()),
-        3 => Value::Array(vec![any(rng)]),
+        3 => Value::Array(vec![random_value(rng)]),
         4 => Value::Array(Vec::new()),
         5 => Value::Table(toml::Table::new()),
         6 => Value::String((*one_of(&WORDS, rng)).to_owned()),
-        _ => Value::String(quantity(rng)),
+        _ => Value::String(random_quantity(rng)),
     }
 }
 
-fn quantity(rng: &mut Rng) -> String {
+fn random_quantity(rng: &mut Rng) -> String {
     format!("{}{}", one_of(&NUMBERS, rng), one_of(&UNITS, rng))
 }
 
 /// Changes the number or the unit, or replaces the text.
-fn changed_text(text: &str, rng: &mut Rng) -> String {
+fn mutate_string(text: &str, rng: &mut Rng) -> String {
     let end = text
         .find(|c: char| !c.is_ascii_digit() && c != '.')
         .unwrap_or(text.len());
@@ -125,7 +125,7 @@ fn changed_text(text: &str, rng: &mut Rng) -> String {
     match rng.random_range(0..6) {
         0..=2 if !number.is_empty() => format!("{}{unit}", one_of(&NUMBERS, rng)),
         3 if !number.is_empty() => format!("{number}{}", one_of(&UNITS, rng)),
-        4 => quantity(rng),
+        4 => random_quantity(rng),
         _ => (*one_of(&WORDS, rng)).to_owned(),
     }
 }

@@ -8,59 +8,59 @@ use std::cell::Cell;
 use edgelag_model::case::Case;
 
 /// For the final comparison, if its cases can afford a normal first round.
-const COMPARISON: f64 = 0.75;
+const COMPARISON_BUDGET: f64 = 0.75;
 /// For the final comparison, if they can only afford [`MIN_TRIALS`].
-const MAX_COMPARISON: f64 = 2.0;
+const MAX_COMPARISON_BUDGET: f64 = 2.0;
 /// For all searches together.
-const SEARCHES: f64 = 0.75;
+const SEARCH_BUDGET: f64 = 0.75;
 
 /// The fewest trials that give an interval.
 const MIN_TRIALS: u32 = 2;
 /// Fewer trials can tell hardly any fixes apart.
-const GLANCE_TRIALS: u32 = 4;
+const QUICK_TRIALS: u32 = 4;
 
 /// How thoroughly fixes are tested.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Depth {
+pub enum FixDepth {
     /// Solves for TTLs and waits, as far as the budget allows.
-    Run {
+    Full {
         /// Replaces the scenario's number of trials.
         trials: Option<u32>,
         /// The events in one trial of the unchanged case.
         events: u64,
     },
     /// For a page that waits for the result: times are guessed, and trials are few.
-    Glance,
+    Quick,
 }
 
-pub(super) struct Budget {
+pub(super) struct FixBudget {
     /// The assignment that sizes every run.
     pub(super) setting: String,
     /// The number of fixes that the comparison can afford.
     pub(super) max_fixes: usize,
     /// What the first round of the unchanged case costs.
     step_cost: f64,
-    for_searches: f64,
+    search_budget: f64,
     spent: Cell<f64>,
     /// The total at which the current search has to stop.
     limit: Cell<f64>,
 }
 
-impl Budget {
-    pub(super) fn new(case: &Case, depth: Depth, fixes: usize) -> Budget {
+impl FixBudget {
+    pub(super) fn new(case: &Case, depth: FixDepth, fix_count: usize) -> FixBudget {
         let (fixed_trials, trial_cost) = match depth {
-            Depth::Glance => (Some(GLANCE_TRIALS), f64::INFINITY),
-            Depth::Run { trials, events } => (
+            FixDepth::Quick => (Some(QUICK_TRIALS), f64::INFINITY),
+            FixDepth::Full { trials, events } => (
                 trials.or(case.rounds.fixed_trials()),
                 1.0 / edgelag_plan::affordable_trials(case, events as f64),
             ),
         };
         let effort = case.rounds.effort().unwrap_or(1.0);
-        let per_case = COMPARISON / (fixes + 1) as f64;
+        let per_case = COMPARISON_BUDGET / (fix_count + 1) as f64;
 
         // Users who ask for a number of trials, or for more effort, get that for every fix.
         let mut trials = fixed_trials.unwrap_or(case.rounds.first());
-        let mut max_fixes = fixes;
+        let mut max_fixes = fix_count;
         let setting = if fixed_trials.is_some() {
             format!("trials={trials}")
         } else if effort > 1.0 {
@@ -69,23 +69,23 @@ impl Budget {
             format!("effort={}", effort.min(per_case))
         } else {
             trials = ((2.0 * per_case / trial_cost) as u32).max(MIN_TRIALS);
-            let cases = MAX_COMPARISON / (f64::from(trials) * trial_cost);
+            let cases = MAX_COMPARISON_BUDGET / (f64::from(trials) * trial_cost);
             max_fixes = (cases as usize).max(2) - 1;
             format!("trials={trials}")
         };
 
-        let for_searches = if effort > 1.0 {
-            effort * fixes as f64
+        let search_budget = if effort > 1.0 {
+            effort * fix_count as f64
         } else {
-            SEARCHES
+            SEARCH_BUDGET
         };
-        Budget {
+        FixBudget {
             setting,
             max_fixes,
             step_cost: f64::from(trials) * trial_cost,
-            for_searches,
+            search_budget,
             spent: Cell::new(0.0),
-            limit: Cell::new(for_searches),
+            limit: Cell::new(search_budget),
         }
     }
 
@@ -93,11 +93,11 @@ impl Budget {
     pub(super) fn start_search(&self, remaining: usize) {
         let spent = self.spent.get();
         self.limit
-            .set(spent + (self.for_searches - spent) / remaining.max(1) as f64);
+            .set(spent + (self.search_budget - spent) / remaining.max(1) as f64);
     }
 
     /// Returns true if the current search can afford this many more runs.
-    pub(super) fn allows(&self, runs: u32) -> bool {
+    pub(super) fn can_afford(&self, runs: u32) -> bool {
         self.spent.get() + f64::from(runs) * self.step_cost <= self.limit.get()
     }
 

@@ -9,28 +9,29 @@ use itertools::Itertools;
 use edgelag_base::{Duration, SourceFile};
 use edgelag_experiment::{Assessment, Decision, MetricValue, Status, TimeSearch};
 use edgelag_explain::{
-    Candidate, Change, Fix, FixComparison, FixPlan, RejectedFix, Target, TestedFix, TimedFix,
+    Fix, FixCandidate, FixChange, FixComparison, FixPlan, FixTarget, RejectedFix, TestedFix,
+    TimedFix,
 };
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
-use edgelag_report::Extent;
+use edgelag_report::Verbosity;
 use edgelag_scenario::text::{LoadError, escape};
 use edgelag_scenario::{Scenario, SingleCase};
 use edgelag_sim::{Execution, OnProgress};
 
 use crate::error::Error;
-use crate::pipeline::{Detail, MemoryStore, MemoryTrials, Pipeline};
+use crate::pipeline::{MemoryStore, MemoryTrials, Pipeline, ResultDetail};
 use crate::results::Results;
-use budget::Budget;
-pub use budget::Depth;
-use ranking::Ranking;
+use budget::FixBudget;
+pub use budget::FixDepth;
+use ranking::FixRanking;
 
 /// The name of the case without any fix.
-const UNCHANGED: &str = "no change";
+const BASELINE_LABEL: &str = "no change";
 
 /// Without a threshold, the times for a flow are solved for this part of its failures. A wait has
 /// no present value of which a fraction could be tried.
-const REMAINING_FAILURES: f64 = 0.01;
+const TARGET_FAILURE_FRACTION: f64 = 0.01;
 
 /// The values that a search usually tries.
 const SEARCH_STEPS: usize = 10;
@@ -38,7 +39,7 @@ const SEARCH_STEPS: usize = 10;
 const MIN_SEARCH_STEPS: u32 = 4;
 
 /// What the times of fixes are solved for.
-enum Aim {
+enum Criterion {
     /// These thresholds pass.
     Thresholds(Vec<String>),
     /// The estimate of a metric from the first round of trials is at most a limit. That is no
@@ -47,7 +48,7 @@ enum Aim {
 }
 
 /// A case, and all that is needed to run it with fixes.
-pub struct FixBench<'a> {
+pub struct FixTester<'a> {
     /// The case as it is.
     pub case: &'a Case,
     /// The same as a scenario that can be changed.
@@ -57,7 +58,7 @@ pub struct FixBench<'a> {
     /// The custom policies that it may name.
     pub policies: &'a CustomPolicies,
     /// How thoroughly to test.
-    pub depth: Depth,
+    pub depth: FixDepth,
     /// The threads that run trials; at least 1.
     pub threads: usize,
     /// All threads call it with increments of progress, in trials. It returns whether to continue.
@@ -69,15 +70,15 @@ pub fn expected_trials(case: &Case, plan: &FixPlan) -> u64 {
     let changes = plan
         .candidates
         .iter()
-        .flat_map(|Candidate(changes)| changes);
+        .flat_map(|FixCandidate(changes)| changes);
     let runs = changes.map(|change| match change {
-        Change::Fixed(_) => 1,
-        Change::Timed(_) => SEARCH_STEPS,
+        FixChange::Fixed(_) => 1,
+        FixChange::Timed(_) => SEARCH_STEPS,
     });
     (2 + runs.sum::<usize>()) as u64 * u64::from(case.rounds.first())
 }
 
-impl FixBench<'_> {
+impl FixTester<'_> {
     /// Compares the fixes of a plan with the unchanged case; `None` if the plan has none.
     ///
     /// # Errors
@@ -87,9 +88,9 @@ impl FixBench<'_> {
             return Ok(None);
         }
 
-        let budget = Budget::new(self.case, self.depth, plan.candidates.len());
+        let budget = FixBudget::new(self.case, self.depth, plan.candidates.len());
         FixRunner {
-            bench: self,
+            tester: self,
             budget,
         }
         .compare(plan)
@@ -97,45 +98,48 @@ impl FixBench<'_> {
     }
 }
 
-/// A [`FixBench`] at work on one plan.
+/// A [`FixTester`] at work on one plan.
 struct FixRunner<'a> {
-    bench: &'a FixBench<'a>,
-    budget: Budget,
+    tester: &'a FixTester<'a>,
+    budget: FixBudget,
 }
 
 impl FixRunner<'_> {
     fn compare(&self, plan: &FixPlan) -> Result<(FixComparison, Results), Error> {
-        let mut searches = plan
+        let mut remaining_searches = plan
             .candidates
             .iter()
             .filter(|candidate| self.needs_search(candidate))
             .count();
-        let aim = if searches > 0 && self.budget.allows(MIN_SEARCH_STEPS) {
-            self.aim(&plan.target)?
+        let criterion = if remaining_searches > 0 && self.budget.can_afford(MIN_SEARCH_STEPS) {
+            self.choose_criterion(&plan.target)?
         } else {
             None
         };
-        let own = self
-            .bench
+        let thresholds = self
+            .tester
             .case
             .thresholds
             .iter()
             .map(|threshold| threshold.text.clone());
-        let common = self.question(&own.unique().collect_vec(), Some(&plan.target.metric()));
+        let common_settings = self.evaluation_settings(
+            &thresholds.unique().collect_vec(),
+            Some(&plan.target.metric()),
+        );
 
         let mut fixes = vec![Fix {
-            name: UNCHANGED.to_owned(),
+            name: BASELINE_LABEL.to_owned(),
             ..Fix::combined([])
         }];
         let mut rejected = Vec::new();
         for candidate in &plan.candidates {
-            self.budget.start_search(searches);
-            searches -= usize::from(self.needs_search(candidate));
-            let Some(fix) = self.settle(candidate, aim.as_ref())? else {
+            self.budget.start_search(remaining_searches);
+            remaining_searches -= usize::from(self.needs_search(candidate));
+            let Some(fix) = self.tune(candidate, criterion.as_ref())? else {
                 continue;
             };
-            match self.load(std::slice::from_ref(&fix), &common) {
-                Ok(_) if fixes.iter().any(|it| it.name == fix.name) => {}
+            match self.load(std::slice::from_ref(&fix), &common_settings) {
+                Ok(_) if fixes.iter().any(|existing| existing.name == fix.name) => {}
                 Ok(_) if fixes.len() > self.budget.max_fixes => rejected.push(RejectedFix {
                     name: fix.name,
                     reason: "needs --effort 2".to_owned(),
@@ -148,36 +152,36 @@ impl FixRunner<'_> {
             }
         }
 
-        let results = self.run(self.load(&fixes, &common)?)?;
+        let results = self.run(self.load(&fixes, &common_settings)?)?;
         let comparison = results.with_bundle(|bundle| {
             let mut decision = bundle.decision();
-            let ranking = Ranking {
+            let ranking = FixRanking {
                 fixes: &fixes,
                 decision: &decision,
                 target: &plan.target,
             };
             let best = ranking.best();
-            let lines = ranking.lines(best);
+            let lines = ranking.summary_lines(best);
             decision.chosen = Vec::from_iter(best);
 
-            let mut summary = bundle.summary(&decision, Extent::WithTradeOffs);
+            let mut summary = bundle.summary(&decision, Verbosity::WithTradeOffs);
             summary.lines = lines.iter().map(|line| escape(line)).collect();
             FixComparison {
-                tested: self.verdicts(&fixes, &decision),
+                tested: self.tested_fixes(&fixes, &decision),
                 rejected,
                 summary,
-                chart: bundle.chart_of_fixes(&decision),
+                chart: bundle.fixes_chart(&decision),
                 results: serde_json::to_value(&results).expect("results are valid JSON"),
             }
         });
         Ok((comparison, results))
     }
 
-    fn needs_search(&self, Candidate(changes): &Candidate) -> bool {
+    fn needs_search(&self, FixCandidate(changes): &FixCandidate) -> bool {
         match &changes[..] {
-            [Change::Fixed(_)] => false,
+            [FixChange::Fixed(_)] => false,
             // Without a threshold to meet, the vendor's minimum is the one value of interest.
-            [Change::Timed(timed)] if self.bench.case.thresholds.is_empty() => {
+            [FixChange::Timed(timed)] if self.tester.case.thresholds.is_empty() => {
                 timed.minimize || timed.guess > *timed.range.start()
             }
             _ => true,
@@ -185,33 +189,37 @@ impl FixRunner<'_> {
     }
 
     /// The thresholds on the target that the case does not pass; `None` if times are only guessed.
-    fn aim(&self, target: &Target) -> Result<Option<Aim>, Error> {
-        let all = self.bench.case.thresholds.iter();
-        let on_target = all.filter(|it| target.is_subject_of(it));
-        let thresholds = on_target.map(|it| it.text.clone()).unique().collect_vec();
-        if thresholds.is_empty() && !target.is_of_flows() {
+    fn choose_criterion(&self, target: &FixTarget) -> Result<Option<Criterion>, Error> {
+        let all_thresholds = self.tester.case.thresholds.iter();
+        let target_thresholds =
+            all_thresholds.filter(|threshold| target.matches_threshold(threshold));
+        let thresholds = target_thresholds
+            .map(|threshold| threshold.text.clone())
+            .unique()
+            .collect_vec();
+        if thresholds.is_empty() && !target.is_flow_metric() {
             return Ok(None);
         }
 
         let metric = target.metric();
-        let question = self.question(&thresholds, Some(&metric));
-        let unchanged = self.assess(&self.load(&[Fix::combined([])], &question)?)?;
+        let settings = self.evaluation_settings(&thresholds, Some(&metric));
+        let baseline = self.assess(&self.load(&[Fix::combined([])], &settings)?)?;
 
-        let failing = unchanged
+        let failing_checks = baseline
             .checks
             .iter()
-            .filter(|it| it.status != Status::Pass);
-        let failing = failing
+            .filter(|check| check.status != Status::Pass);
+        let failing_thresholds = failing_checks
             .map(|check| check.threshold.text.clone())
             .unique()
             .collect_vec();
-        if !failing.is_empty() {
-            return Ok(Some(Aim::Thresholds(failing)));
+        if !failing_thresholds.is_empty() {
+            return Ok(Some(Criterion::Thresholds(failing_thresholds)));
         }
-        Ok(match unchanged.objective_value() {
-            Some(failures) if target.is_of_flows() && failures.value() > 0.0 => {
-                let limit = REMAINING_FAILURES * failures.value();
-                Some(Aim::Estimate { metric, limit })
+        Ok(match baseline.objective_value() {
+            Some(failures) if target.is_flow_metric() && failures.value() > 0.0 => {
+                let limit = TARGET_FAILURE_FRACTION * failures.value();
+                Some(Criterion::Estimate { metric, limit })
             }
             _ => None,
         })
@@ -219,24 +227,25 @@ impl FixRunner<'_> {
 
     /// Gives a candidate its times. `None` for a combination that does not pass, or of which one
     /// change is enough.
-    fn settle(
+    fn tune(
         &self,
-        Candidate(changes): &Candidate,
-        aim: Option<&Aim>,
+        FixCandidate(changes): &FixCandidate,
+        criterion: Option<&Criterion>,
     ) -> Result<Option<Fix>, Error> {
-        let mut parts: Vec<Option<Fix>> = changes.iter().map(|it| Some(it.guess())).collect();
-        let Some(aim) = aim else {
+        let mut parts: Vec<Option<Fix>> =
+            changes.iter().map(|change| Some(change.guess())).collect();
+        let Some(criterion) = criterion else {
             return Ok(Some(Fix::combined(parts.iter().flatten())));
         };
 
-        if parts.len() > 1 && self.budget.allows(1) {
-            if !self.passes(&parts, aim)? {
+        if parts.len() > 1 && self.budget.can_afford(1) {
+            if !self.passes(&parts, criterion)? {
                 return Ok(None);
             }
-            for position in 0..parts.len() {
-                let part = parts[position].take();
-                if !self.budget.allows(1) || !self.passes(&parts, aim)? {
-                    parts[position] = part;
+            for index in 0..parts.len() {
+                let part = parts[index].take();
+                if !self.budget.can_afford(1) || !self.passes(&parts, criterion)? {
+                    parts[index] = part;
                 }
             }
             if parts.iter().flatten().count() < 2 {
@@ -244,64 +253,67 @@ impl FixRunner<'_> {
             }
         }
 
-        for (position, change) in changes.iter().enumerate() {
-            if let Change::Timed(timed) = change
-                && parts[position].is_some()
+        for (index, change) in changes.iter().enumerate() {
+            if let FixChange::Timed(timed) = change
+                && parts[index].is_some()
             {
                 let with_time = |time| {
                     let mut parts = parts.clone();
-                    parts[position] = Some(timed.at(time));
+                    parts[index] = Some(timed.at(time));
                     Fix::combined(parts.iter().flatten())
                 };
-                let time = self.solve(timed, with_time, aim)?;
-                parts[position] = Some(timed.at(time));
+                let time = self.search_duration(timed, with_time, criterion)?;
+                parts[index] = Some(timed.at(time));
             }
         }
         Ok(Some(Fix::combined(parts.iter().flatten())))
     }
 
-    fn passes(&self, parts: &[Option<Fix>], aim: &Aim) -> Result<bool, Error> {
-        let Ok(step) = self.load_step(Fix::combined(parts.iter().flatten()), aim) else {
+    fn passes(&self, parts: &[Option<Fix>], criterion: &Criterion) -> Result<bool, Error> {
+        let Ok(step) = self.load_step(Fix::combined(parts.iter().flatten()), criterion) else {
             return Ok(false);
         };
         let assessment = self.assess(&step)?;
-        Ok(match aim {
-            Aim::Thresholds(_) => match assessment.status() {
+        Ok(match criterion {
+            Criterion::Thresholds(_) => match assessment.status() {
                 Status::Pass => true,
                 // A cure stays worth showing if deployments are too rare to prove it.
-                Status::Inconclusive => assessment.tightest().is_some_and(|it| it.used == 0.0),
+                Status::Inconclusive => assessment
+                    .tightest()
+                    .is_some_and(|check| check.limit_usage == 0.0),
                 Status::Fail => false,
             },
-            Aim::Estimate { limit, .. } => estimate(&assessment) <= *limit,
+            Criterion::Estimate { limit, .. } => objective_estimate(&assessment) <= *limit,
         })
     }
 
     /// The least intrusive time that passes, or else the one that comes closest.
-    fn solve(
+    fn search_duration(
         &self,
         timed: &TimedFix,
         with_time: impl Fn(Duration) -> Fix,
-        aim: &Aim,
+        criterion: &Criterion,
     ) -> Result<Duration, Error> {
         let mut search = TimeSearch::new(timed.minimize, timed.guess, timed.range.clone());
-        while self.budget.allows(1)
+        while self.budget.can_afford(1)
             && let Some(time) = search.next_time()
         {
-            match (self.load_step(with_time(time), aim), aim) {
-                (Ok(step), Aim::Thresholds(_)) => {
-                    search.add(time, &step.cases[0], &self.assess(&step)?);
+            match (self.load_step(with_time(time), criterion), criterion) {
+                (Ok(step), Criterion::Thresholds(_)) => {
+                    search.record(time, &step.cases[0], &self.assess(&step)?);
                 }
-                (Ok(step), Aim::Estimate { limit, .. }) => {
-                    search.add_share_of_limit(time, estimate(&self.assess(&step)?) / limit);
+                (Ok(step), Criterion::Estimate { limit, .. }) => {
+                    search
+                        .record_limit_usage(time, objective_estimate(&self.assess(&step)?) / limit);
                 }
-                (Err(error), _) => search.refuse(time, first_message(&error)),
+                (Err(error), _) => search.reject(time, first_message(&error)),
             }
         }
         Ok(search.solution())
     }
 
     /// The fixes without the unchanged case, in the order of [`FixComparison::tested`].
-    fn verdicts(&self, fixes: &[Fix], decision: &Decision) -> Vec<TestedFix> {
+    fn tested_fixes(&self, fixes: &[Fix], decision: &Decision) -> Vec<TestedFix> {
         let status = |case: usize| decision.candidates[case].assessment.status();
         let cost = |case: usize| decision.cost(case).unwrap_or(f64::INFINITY);
         let rank = |case: usize| (!decision.chosen.contains(&case), status(case));
@@ -309,7 +321,7 @@ impl FixRunner<'_> {
             .sorted_by(|&a, &b| rank(a).cmp(&rank(b)).then(cost(a).total_cmp(&cost(b))));
 
         let has_verdicts = !decision.thresholds().is_empty();
-        let for_scenario = |setting: &String| self.bench.single_case.for_whole_scenario(setting);
+        let for_scenario = |setting: &String| self.tester.single_case.for_whole_scenario(setting);
         let tested = order.map(|case| {
             TestedFix::new(
                 fixes[case].name.clone(),
@@ -322,7 +334,7 @@ impl FixRunner<'_> {
     }
 
     /// The settings that replace what the scenario asks by thresholds, and by a metric to minimize.
-    fn question(&self, thresholds: &[String], metric: Option<&str>) -> Vec<String> {
+    fn evaluation_settings(&self, thresholds: &[String], metric: Option<&str>) -> Vec<String> {
         vec![
             self.budget.setting.clone(),
             "maximize=off".to_owned(),
@@ -331,34 +343,35 @@ impl FixRunner<'_> {
         ]
     }
 
-    fn load_step(&self, fix: Fix, aim: &Aim) -> Result<Scenario, LoadError> {
-        let question = match aim {
-            Aim::Thresholds(thresholds) => self.question(thresholds, None),
-            Aim::Estimate { metric, .. } => self.question(&[], Some(metric)),
+    fn load_step(&self, fix: Fix, criterion: &Criterion) -> Result<Scenario, LoadError> {
+        let settings = match criterion {
+            Criterion::Thresholds(thresholds) => self.evaluation_settings(thresholds, None),
+            Criterion::Estimate { metric, .. } => self.evaluation_settings(&[], Some(metric)),
         };
-        self.load(&[fix], &question)
+        self.load(&[fix], &settings)
     }
 
-    fn load(&self, fixes: &[Fix], common: &[String]) -> Result<Scenario, LoadError> {
+    fn load(&self, fixes: &[Fix], common_settings: &[String]) -> Result<Scenario, LoadError> {
         let variants = fixes
             .iter()
-            .map(|fix| (fix.name.as_str(), [&fix.settings, common].concat()));
-        self.bench.single_case.load_variants(
+            .map(|fix| (fix.name.as_str(), [&fix.settings, common_settings].concat()));
+        self.tester.single_case.load_variants(
             variants,
-            &|name| (self.bench.files)(name),
-            self.bench.policies,
+            &|name| (self.tester.files)(name),
+            self.tester.policies,
         )
     }
 
     /// Runs a scenario with one case until its thresholds are decided.
     fn assess(&self, step: &Scenario) -> Result<Assessment, Error> {
         let trials = MemoryTrials::default();
-        let mut store = MemoryStore::new(step, &trials, self.bench.threads, self.bench.on_progress);
-        let pipeline = Pipeline::unchecked(step, Execution::Direct, self.bench.threads)?;
+        let mut store =
+            MemoryStore::new(step, &trials, self.tester.threads, self.tester.on_progress);
+        let pipeline = Pipeline::new_unchecked(step, Execution::Partitioned, self.tester.threads)?;
 
         let assessments = pipeline.for_verdicts_only().assess(&mut store)?;
         let assessment = assessments
-            .and_then(|mut all| all.pop())
+            .and_then(|mut assessments| assessments.pop())
             .ok_or(Error::Stopped)?;
         self.budget.spend(assessment.budgets_spent);
         Ok(assessment)
@@ -369,22 +382,23 @@ impl FixRunner<'_> {
         let mut store = MemoryStore::new(
             &scenario,
             &trials,
-            self.bench.threads,
-            self.bench.on_progress,
+            self.tester.threads,
+            self.tester.on_progress,
         );
-        let pipeline = Pipeline::unchecked(&scenario, Execution::Direct, self.bench.threads)?;
+        let pipeline =
+            Pipeline::new_unchecked(&scenario, Execution::Partitioned, self.tester.threads)?;
 
-        let allotment = pipeline.allot(&mut store)?;
-        if allotment.is_partial {
+        let completed_trials = pipeline.run_rounds(&mut store)?;
+        if completed_trials.is_partial {
             return Err(Error::Stopped);
         }
-        let findings = pipeline.findings(&allotment, &store, Detail::Estimates)?;
-        Ok(Results::for_fixes(scenario, findings))
+        let output = pipeline.aggregate(&completed_trials, &store, ResultDetail::Estimates)?;
+        Ok(Results::for_fixes(scenario, output))
     }
 }
 
 /// The value of the objective; infinite if it has none.
-fn estimate(assessment: &Assessment) -> f64 {
+fn objective_estimate(assessment: &Assessment) -> f64 {
     assessment
         .objective_value()
         .map_or(f64::INFINITY, MetricValue::value)
@@ -392,5 +406,7 @@ fn estimate(assessment: &Assessment) -> f64 {
 
 fn first_message(error: &LoadError) -> String {
     let first = error.diagnostics.iter().next();
-    first.map(|it| it.message.clone()).unwrap_or_default()
+    first
+        .map(|diagnostic| diagnostic.message.clone())
+        .unwrap_or_default()
 }

@@ -13,23 +13,23 @@
 //! command. Decisions are made between rounds and only from the trials that were asked for, so
 //! neither threads nor trials that a store happens to have influence the results.
 
-mod allotment;
-mod findings;
+mod output;
+mod rounds;
 mod search;
 mod store;
 
 use std::sync::Arc;
 
 use edgelag_base::parallel::Pool;
-use edgelag_experiment::{Plan, RunError};
+use edgelag_experiment::{RunError, TrialPlan};
 use edgelag_model::case::{LocationFilter, MetricSelector};
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
 
 use crate::error::Error;
 
-pub use allotment::Allotment;
-pub use findings::{Detail, Findings};
+pub use output::{ResultDetail, RunOutput};
+pub use rounds::CompletedTrials;
 pub use search::SearchOutcome;
 pub use store::TrialStore;
 pub(crate) use store::{MemoryStore, MemoryTrials};
@@ -37,10 +37,10 @@ pub(crate) use store::{MemoryStore, MemoryTrials};
 /// A scenario that is ready to run.
 pub struct Pipeline<'a> {
     scenario: &'a Scenario,
-    plan: Plan<'a>,
+    plan: TrialPlan<'a>,
     pool: Arc<Pool>,
     /// Whether only the verdicts matter, and not the precision of other values.
-    is_step: bool,
+    verdicts_only: bool,
 }
 
 impl<'a> Pipeline<'a> {
@@ -56,24 +56,24 @@ impl<'a> Pipeline<'a> {
     ) -> Result<Pipeline<'a>, Error> {
         check_objective(scenario)?;
         check_thresholds(scenario)?;
-        Pipeline::unchecked(scenario, execution, threads)
+        Pipeline::new_unchecked(scenario, execution, threads)
     }
 
     /// Like [`Pipeline::new`], for a scenario that edgelag has changed. Such a change can remove what
     /// a threshold measures, which is no error of the user's.
-    pub(crate) fn unchecked(
+    pub(crate) fn new_unchecked(
         scenario: &'a Scenario,
         execution: Execution,
         threads: usize,
     ) -> Result<Pipeline<'a>, Error> {
         Ok(Pipeline {
             scenario,
-            plan: Plan {
+            plan: TrialPlan {
                 cases: &scenario.cases,
                 execution,
             },
             pool: Arc::new(Pool::new(threads).map_err(RunError::from)?),
-            is_step: scenario.search.is_some(),
+            verdicts_only: scenario.search.is_some(),
         })
     }
 
@@ -81,19 +81,19 @@ impl<'a> Pipeline<'a> {
     pub fn for_step<'s>(&self, step: &'s Scenario) -> Pipeline<'s> {
         Pipeline {
             scenario: step,
-            plan: Plan {
+            plan: TrialPlan {
                 cases: &step.cases,
                 execution: self.plan.execution,
             },
             pool: Arc::clone(&self.pool),
-            is_step: self.is_step,
+            verdicts_only: self.verdicts_only,
         }
     }
 
     /// The same for a step of a search that the scenario does not know of.
     pub(crate) fn for_verdicts_only(self) -> Pipeline<'a> {
         Pipeline {
-            is_step: true,
+            verdicts_only: true,
             ..self
         }
     }
@@ -104,17 +104,17 @@ impl<'a> Pipeline<'a> {
     }
 
     /// The cases and their trials.
-    pub fn plan(&self) -> Plan<'a> {
+    pub fn plan(&self) -> TrialPlan<'a> {
         self.plan
     }
 
     /// Does work on the threads of the pipeline, such as drawing the charts.
-    pub fn on_threads<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
+    pub fn in_pool<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
         self.pool.install(work)
     }
 
     /// Whether the cases are compared trial by trial.
-    fn pairs_trials(&self) -> bool {
+    fn is_paired(&self) -> bool {
         !self.scenario.variants.is_empty() && self.scenario.search.is_none()
     }
 }
@@ -125,7 +125,7 @@ fn check_objective(scenario: &Scenario) -> Result<(), Error> {
         return Ok(());
     };
 
-    match why_no_case_has(scenario, &objective.selection) {
+    match missing_metric_reason(scenario, &objective.selector) {
         Some(reason) => Err(Error::Objective {
             objective: objective.text.clone(),
             reason,
@@ -138,10 +138,10 @@ fn check_objective(scenario: &Scenario) -> Result<(), Error> {
 fn check_thresholds(scenario: &Scenario) -> Result<(), Error> {
     // Whether a location has a value can depend on the placement.
     let thresholds = scenario.cases[0].thresholds.iter().filter(|threshold| {
-        scenario.placements.is_none() || threshold.selection.locations == LocationFilter::Together
+        scenario.placements.is_none() || threshold.selector.locations == LocationFilter::Together
     });
     for threshold in thresholds {
-        if let Some(reason) = why_no_case_has(scenario, &threshold.selection) {
+        if let Some(reason) = missing_metric_reason(scenario, &threshold.selector) {
             return Err(Error::Threshold {
                 threshold: threshold.text.clone(),
                 reason,
@@ -152,7 +152,7 @@ fn check_thresholds(scenario: &Scenario) -> Result<(), Error> {
 }
 
 /// Returns why the first case has no value for a metric, unless some case may have one.
-fn why_no_case_has(scenario: &Scenario, selector: &MetricSelector) -> Option<String> {
+fn missing_metric_reason(scenario: &Scenario, selector: &MetricSelector) -> Option<String> {
     let reasons: Option<Vec<String>> = scenario
         .cases
         .iter()

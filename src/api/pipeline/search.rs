@@ -48,22 +48,22 @@ impl Pipeline<'_> {
         };
         let finish = |edits: Edits| load(&edits).map(|scenario| SearchOutcome { edits, scenario });
 
-        let mut placed = None;
-        if let Some(placements) = self.scenario.open_placements() {
-            placed = Some(finish(choose_placements(
+        let mut placement = None;
+        if let Some(placements) = self.scenario.pending_placements() {
+            placement = Some(finish(choose_placements(
                 placements,
                 edits,
                 &mut run_step,
             )?)?);
         }
 
-        let (scenario, edits) = match &placed {
-            Some(placed) => (&placed.scenario, &placed.edits),
+        let (scenario, edits) = match &placement {
+            Some(placement) => (&placement.scenario, &placement.edits),
             None => (self.scenario, edits),
         };
         match &scenario.search {
             Some(search) => finish(solve(search, &scenario.cases, edits, run_step)?).map(Some),
-            None => Ok(placed),
+            None => Ok(placement),
         }
     }
 
@@ -98,7 +98,7 @@ fn choose_placements<E: From<Error>>(
             ..edits.clone()
         };
         let step = run_step(&screening)?.ok_or(Error::Stopped)?;
-        search.add(screening.shortlist, &step.scenario, &step.assessments);
+        search.record_step(screening.shortlist, &step.scenario, &step.assessments);
     }
     Ok(Edits {
         shortlist: search.finalists(),
@@ -115,15 +115,15 @@ fn solve<E>(
     mut run_step: impl FnMut(&Edits) -> Result<Option<FinishedStep>, E>,
 ) -> Result<Edits, E> {
     let (mut progress, mut values) = SearchProgress::start(search, cases);
-    let mut tried = Vec::new();
+    let mut tried_values = Vec::new();
     while !values.is_empty() {
         let step = run_step(&edits.with_search_values(&values))?;
-        tried.append(&mut values);
+        tried_values.append(&mut values);
 
         if let Some(step) = step {
-            progress.add(&step.scenario, &step.assessments);
+            progress.record_step(&step.scenario, &step.assessments);
             values = progress.next_values();
         }
     }
-    Ok(edits.with_search_values(&tried))
+    Ok(edits.with_search_values(&tried_values))
 }

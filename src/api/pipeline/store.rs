@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use edgelag_experiment::{CaseId, Plan, RunError, TrialId, each_trial};
+use edgelag_experiment::{CaseId, RunError, TrialId, TrialPlan, for_each_trial};
 use edgelag_scenario::Scenario;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, OnProgress};
 
 /// Runs trials and keeps them.
@@ -27,23 +27,23 @@ pub trait TrialStore: Sync {
     ///
     /// # Errors
     /// The trial cannot be read.
-    fn read(&self, trial: TrialId) -> Result<Observations, Self::Error>;
+    fn read(&self, trial: TrialId) -> Result<TrialResult, Self::Error>;
 
     /// Reads a trial for the last time, so the store may forget it.
     ///
     /// # Errors
     /// The trial cannot be read.
-    fn take(&self, trial: TrialId) -> Result<Observations, Self::Error> {
+    fn take(&self, trial: TrialId) -> Result<TrialResult, Self::Error> {
         self.read(trial)
     }
 }
 
 /// Finished trials, by their case and number. All steps of a search share them.
-pub(crate) type MemoryTrials = Mutex<BTreeMap<(CaseId, u32), Observations>>;
+pub(crate) type MemoryTrials = Mutex<BTreeMap<(CaseId, u32), TrialResult>>;
 
 /// Runs trials in this process and keeps them in memory.
 pub(crate) struct MemoryStore<'a> {
-    plan: Plan<'a>,
+    plan: TrialPlan<'a>,
     case_ids: Vec<CaseId>,
     threads: usize,
     on_progress: &'a OnProgress<'a>,
@@ -62,9 +62,9 @@ impl<'a> MemoryStore<'a> {
         on_progress: &'a OnProgress<'a>,
     ) -> MemoryStore<'a> {
         MemoryStore {
-            plan: Plan {
+            plan: TrialPlan {
                 cases: &scenario.cases,
-                execution: Execution::Direct,
+                execution: Execution::Partitioned,
             },
             case_ids: CaseId::all(scenario),
             threads,
@@ -73,7 +73,7 @@ impl<'a> MemoryStore<'a> {
         }
     }
 
-    fn trials(&self) -> MutexGuard<'_, BTreeMap<(CaseId, u32), Observations>> {
+    fn trials(&self) -> MutexGuard<'_, BTreeMap<(CaseId, u32), TrialResult>> {
         self.trials.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -89,17 +89,17 @@ impl TrialStore for MemoryStore<'_> {
         let mut missing = trials.to_vec();
         missing.retain(|&trial| !self.has(trial));
 
-        let keep = |trial, observations| {
-            self.trials().insert(self.key(trial), observations);
+        let save = |trial, result| {
+            self.trials().insert(self.key(trial), result);
         };
-        each_trial(&self.plan, &missing, self.threads, self.on_progress, &keep)
+        for_each_trial(&self.plan, &missing, self.threads, self.on_progress, &save)
     }
 
     fn has(&self, trial: TrialId) -> bool {
         self.trials().contains_key(&self.key(trial))
     }
 
-    fn read(&self, trial: TrialId) -> Result<Observations, RunError> {
+    fn read(&self, trial: TrialId) -> Result<TrialResult, RunError> {
         Ok(self
             .trials()
             .get(&self.key(trial))
@@ -107,7 +107,7 @@ impl TrialStore for MemoryStore<'_> {
             .clone())
     }
 
-    fn take(&self, trial: TrialId) -> Result<Observations, RunError> {
+    fn take(&self, trial: TrialId) -> Result<TrialResult, RunError> {
         Ok(self.trials().remove(&self.key(trial)).expect(ONLY_FINISHED))
     }
 }

@@ -15,6 +15,6 @@ pub fn wait_for_batch(period: Duration, now: Time, phase_stream: RngStream) -> D
 
     // Both are offsets within a period.
     let batch_offset = phase_stream.rng().random_range(0..period);
-    let own_offset = now.ordinal() % period;
-    Duration::from_nanos((batch_offset + period - own_offset) % period)
+    let now_offset = now.ordinal() % period;
+    Duration::from_nanos((batch_offset + period - now_offset) % period)
 }

@@ -42,83 +42,82 @@ struct Band {
     high: f64,
     low: f64,
     /// The probability of a lag in this band or a higher one.
-    cumulative_share: f64,
+    tail_mass: f64,
     /// The share of the cycles that pass through it.
     reach: f64,
     /// When a cycle through all bands enters it.
-    entered: f64,
+    enters_at: f64,
     /// When that cycle leaves it: at least `high − low` later.
-    left: f64,
+    exits_at: f64,
 }
 
 impl LagCycles {
     /// Prepares a distribution, with draws from `stream`.
     pub fn new(lags: &Dist<Duration>, stream: RngStream) -> LagCycles {
         let mut draws = vec![0.0; DRAWS];
-        lags.sample_each(&mut stream.rng(), &mut draws);
+        lags.sample_into(&mut stream.rng(), &mut draws);
         for draw in &mut draws {
             *draw = draw.min(Duration::MAX.as_nanos() as f64);
         }
         draws.sort_unstable_by(|a, b| b.total_cmp(a));
 
-        let mut bands = bands_of(&draws);
-        let middle = bands.partition_point(|band| band.cumulative_share < 0.5);
-        let shares: Vec<f64> = (0..bands.len()).map(|i| share(&bands, i)).collect();
+        let mut bands = split_into_bands(&draws);
+        let middle = bands.partition_point(|band| band.tail_mass < 0.5);
+        let masses: Vec<f64> = (0..bands.len()).map(|i| band_mass(&bands, i)).collect();
 
         // A band has the share `reach × its duration / mean_cycle` of all time, and its duration
         // is at least its width. The mean lag as a minimum bounds the cycles within any one lag.
         let mean_lag = draws.iter().sum::<f64>() / DRAWS as f64;
-        let mean_cycle = (bands[middle].width() / shares[middle])
+        let mean_cycle = (bands[middle].width() / masses[middle])
             .max(mean_lag)
             .max(1.0);
-        let most_reach = |band: &Band, share: f64| mean_cycle * share / band.width();
+        let max_reach = |band: &Band, mass: f64| mean_cycle * mass / band.width();
 
         // A cycle that reaches a band has passed through all bands nearer to the middle.
         for index in (0..middle).rev() {
             let inner = bands[index + 1].reach;
-            bands[index].reach = inner.min(most_reach(&bands[index], shares[index]));
+            bands[index].reach = inner.min(max_reach(&bands[index], masses[index]));
         }
         for index in middle + 1..bands.len() {
             let inner = bands[index - 1].reach;
-            bands[index].reach = inner.min(most_reach(&bands[index], shares[index]));
+            bands[index].reach = inner.min(max_reach(&bands[index], masses[index]));
         }
 
         let mut clock = 0.0;
-        for (band, share) in bands.iter_mut().zip(shares) {
-            band.entered = clock;
-            clock += mean_cycle * share / band.reach;
-            band.left = clock;
+        for (band, mass) in bands.iter_mut().zip(masses) {
+            band.enters_at = clock;
+            clock += mean_cycle * mass / band.reach;
+            band.exits_at = clock;
         }
         LagCycles { bands, middle }
     }
 
     /// For how long a high lag lasts: the mean time above a level, at the level where that is
     /// longest. Writes within this time are not independent tests of the tail.
-    pub fn episode(lags: &Dist<Duration>) -> Duration {
+    pub fn episode_duration(lags: &Dist<Duration>) -> Duration {
         /// Each trial has other bands, so this many are averaged.
         const SAMPLES: u32 = 8;
 
         if lags.as_constant().is_some() {
             return Duration::ZERO;
         }
-        let longest = |sample| {
-            LagCycles::new(lags, RngStream::for_trial(0, sample)).longest_time_above_a_band()
-        };
+        let longest =
+            |sample| LagCycles::new(lags, RngStream::for_trial(0, sample)).max_excursion_nanos();
         Duration::from_nanos_f64((0..SAMPLES).map(longest).sum::<f64>() / f64::from(SAMPLES))
     }
 
     /// In nanoseconds.
-    fn longest_time_above_a_band(&self) -> f64 {
+    fn max_excursion_nanos(&self) -> f64 {
         /// Higher bands rest on too few draws.
-        const LEAST_SHARE: f64 = 0.001;
+        const MIN_TAIL_MASS: f64 = 0.001;
 
         let mut longest = 0.0_f64;
         for (index, band) in self.bands[..=self.middle].iter().enumerate() {
-            if band.cumulative_share >= LEAST_SHARE {
+            if band.tail_mass >= MIN_TAIL_MASS {
                 // Only the cycles that pass through a band get above it, so times are proportional
                 // to shares.
-                let time_above =
-                    (band.left - band.entered) * band.cumulative_share / share(&self.bands, index);
+                let time_above = (band.exits_at - band.enters_at) * band.tail_mass
+                    / band_mass(&self.bands, index);
                 longest = longest.max(time_above);
             }
         }
@@ -126,24 +125,24 @@ impl LagCycles {
     }
 
     /// When the cycle of a slice, from 0 to 1, begins: at its peak.
-    fn start_of(&self, slice: f64) -> f64 {
+    fn cycle_start(&self, slice: f64) -> f64 {
         let above = &self.bands[..self.middle];
         let first = above.partition_point(|band| band.reach <= slice);
-        self.bands[first].entered
+        self.bands[first].enters_at
     }
 
     /// When the cycle of a slice ends: at its trough.
-    fn end_of(&self, slice: f64) -> f64 {
+    fn cycle_end(&self, slice: f64) -> f64 {
         let below = &self.bands[self.middle + 1..];
-        let reached = below.partition_point(|band| band.reach > slice);
-        self.bands[self.middle + reached].left
+        let bands_reached = below.partition_point(|band| band.reach > slice);
+        self.bands[self.middle + bands_reached].exits_at
     }
 
     /// The lag at a time of the cycle through all bands.
     fn lag_at(&self, clock: f64) -> Duration {
-        let passed = self.bands.partition_point(|band| band.left <= clock);
-        let band = &self.bands[passed.min(self.bands.len() - 1)];
-        let progress = (clock - band.entered) / (band.left - band.entered);
+        let band_index = self.bands.partition_point(|band| band.exits_at <= clock);
+        let band = &self.bands[band_index.min(self.bands.len() - 1)];
+        let progress = (clock - band.enters_at) / (band.exits_at - band.enters_at);
         Duration::from_nanos_f64(band.high - band.width() * progress.clamp(0.0, 1.0))
     }
 }
@@ -156,7 +155,7 @@ impl Band {
 
 /// Divides descending draws into bands. Those in the tails are narrower, down to two neighboring
 /// draws, because the density changes quickly there.
-fn bands_of(draws: &[f64]) -> Vec<Band> {
+fn split_into_bands(draws: &[f64]) -> Vec<Band> {
     let last = draws.len() - 1;
     let mut bands = Vec::new();
     let mut from = 0;
@@ -166,10 +165,10 @@ fn bands_of(draws: &[f64]) -> Vec<Band> {
         bands.push(Band {
             high: draws[from],
             low: draws[to],
-            cumulative_share: to as f64 / last as f64,
+            tail_mass: to as f64 / last as f64,
             reach: 1.0,
-            entered: 0.0,
-            left: 0.0,
+            enters_at: 0.0,
+            exits_at: 0.0,
         });
         from = to;
     }
@@ -177,10 +176,10 @@ fn bands_of(draws: &[f64]) -> Vec<Band> {
 }
 
 /// The probability of a lag in one band.
-fn share(bands: &[Band], index: usize) -> f64 {
+fn band_mass(bands: &[Band], index: usize) -> f64 {
     match index.checked_sub(1) {
-        Some(higher) => bands[index].cumulative_share - bands[higher].cumulative_share,
-        None => bands[0].cumulative_share,
+        Some(higher) => bands[index].tail_mass - bands[higher].tail_mass,
+        None => bands[0].tail_mass,
     }
 }
 
@@ -189,7 +188,7 @@ fn share(bands: &[Band], index: usize) -> f64 {
 pub struct Lag {
     stream: RngStream,
     /// [`Time::MIN`] before the first question.
-    asked: Time,
+    queried_at: Time,
     /// Selects the current cycle; from 0 to 1.
     slice: f64,
     /// How far the cycle has come, as a time of the cycle through all bands.
@@ -201,7 +200,7 @@ impl Lag {
     pub const fn new(stream: RngStream) -> Lag {
         Lag {
             stream,
-            asked: Time::MIN,
+            queried_at: Time::MIN,
             slice: 0.0,
             clock: 0.0,
         }
@@ -210,26 +209,26 @@ impl Lag {
     /// The lag of a write at `now`. All calls must pass the same `cycles`, and times that do not
     /// decrease. Then `now` plus the result does not decrease either, apart from rounding.
     pub fn at(&mut self, now: Time, cycles: &LagCycles) -> Duration {
-        let elapsed = now.since(self.asked).as_nanos() as f64;
-        if self.asked == Time::MIN || elapsed > cycles.bands[0].high {
+        let elapsed = now.since(self.queried_at).as_nanos() as f64;
+        if self.queried_at == Time::MIN || elapsed > cycles.bands[0].high {
             // No earlier write can still be on its way. This keeps rare writes cheap.
-            self.draw_anew(now, cycles);
+            self.resample(now, cycles);
         } else {
             self.advance(elapsed, cycles);
         }
 
-        self.asked = now;
+        self.queried_at = now;
         cycles.lag_at(self.clock)
     }
 
     /// Draws the state at a random instant: a lag, and one of the cycles that pass through it.
-    fn draw_anew(&mut self, now: Time, cycles: &LagCycles) {
+    fn resample(&mut self, now: Time, cycles: &LagCycles) {
         let mut rng = self.stream.substream(now.label()).rng();
-        let share: f64 = rng.random();
+        let draw: f64 = rng.random();
         let bands = &cycles.bands;
-        let band = &bands[bands.partition_point(|band| band.cumulative_share < share)];
+        let band = &bands[bands.partition_point(|band| band.tail_mass < draw)];
 
-        self.clock = band.entered + rng.random::<f64>() * (band.left - band.entered);
+        self.clock = band.enters_at + rng.random::<f64>() * (band.exits_at - band.enters_at);
         self.slice = rng.random::<f64>() * band.reach;
     }
 
@@ -237,12 +236,12 @@ impl Lag {
         self.clock += elapsed;
         // The limit matters only for absurd distributions, whose short cycles are lost in rounding.
         for _ in 0..4 * DRAWS {
-            let beyond_end = self.clock - cycles.end_of(self.slice);
-            if beyond_end < 0.0 {
+            let overshoot = self.clock - cycles.cycle_end(self.slice);
+            if overshoot < 0.0 {
                 return;
             }
             self.slice = (self.slice + SLICE_STEP).fract();
-            self.clock = cycles.start_of(self.slice) + beyond_end;
+            self.clock = cycles.cycle_start(self.slice) + overshoot;
         }
     }
 }
@@ -256,13 +255,13 @@ mod tests {
         Duration::from_millis_f64(millis)
     }
 
-    fn measured() -> Dist<Duration> {
-        let given = vec![
+    fn measured_dist() -> Dist<Duration> {
+        let quantiles = vec![
             Quantile::new(0.5, 0.8e9),
             Quantile::new(0.95, 3.4e9),
             Quantile::new(0.99, 6.1e9),
         ];
-        Dist::through(Percentiles::new(given, None).unwrap())
+        Dist::from_percentiles(Percentiles::new(quantiles, None).unwrap())
     }
 
     fn uniform(min: f64, max: f64) -> Dist<Duration> {
@@ -274,7 +273,7 @@ mod tests {
     }
 
     /// Mostly 10 ms, and in a tenth of the time 1 to 2 s.
-    fn with_gap() -> Dist<Duration> {
+    fn bimodal() -> Dist<Duration> {
         let usual = WeightedSpec {
             weight: 9.0,
             of: Dist::constant(millis(10.0)),
@@ -287,7 +286,7 @@ mod tests {
     }
 
     /// The lags of regular writes in 200 trials, after checking that none overtakes another.
-    fn lags(dist: &Dist<Duration>, every: Duration, writes: u64) -> Vec<Duration> {
+    fn sample_lags(dist: &Dist<Duration>, interval: Duration, writes: u64) -> Vec<Duration> {
         let mut lags = Vec::new();
         for trial in 0..200 {
             let stream = RngStream::for_trial(1, trial);
@@ -295,7 +294,7 @@ mod tests {
             let mut lag = Lag::new(stream);
             let mut last_arrival = Time::MIN;
             for write in 0..writes {
-                let now = Time::ZERO + Duration::from_nanos(write * every.as_nanos());
+                let now = Time::ZERO + Duration::from_nanos(write * interval.as_nanos());
                 let delay = lag.at(now, &cycles);
                 assert!(now + delay + Duration::from_nanos(2) >= last_arrival);
                 last_arrival = now + delay;
@@ -305,60 +304,60 @@ mod tests {
         lags
     }
 
-    fn share_above(lags: &[Duration], limit: f64) -> f64 {
+    fn fraction_above(lags: &[Duration], limit: f64) -> f64 {
         let above = lags.iter().filter(|&&lag| lag > millis(limit));
         above.count() as f64 / lags.len() as f64
     }
 
     #[test]
-    fn measured_percentiles_come_out_at_any_rate() {
-        for (every, writes) in [(20.0, 20_000), (1_000.0, 1_000), (60_000.0, 1_000)] {
-            let lags = lags(&measured(), millis(every), writes);
+    fn reproduces_percentiles_at_any_write_rate() {
+        for (interval, writes) in [(20.0, 20_000), (1_000.0, 1_000), (60_000.0, 1_000)] {
+            let lags = sample_lags(&measured_dist(), millis(interval), writes);
             for (limit, expected) in [(800.0, 0.5), (3_400.0, 0.05), (6_100.0, 0.01)] {
-                let ratio = share_above(&lags, limit) / expected;
-                assert!((0.88..1.12).contains(&ratio), "{every} {limit}: {ratio}");
+                let ratio = fraction_above(&lags, limit) / expected;
+                assert!((0.88..1.12).contains(&ratio), "{interval} {limit}: {ratio}");
             }
         }
     }
 
     #[test]
-    fn other_shapes_keep_their_distribution() {
-        let narrow = lags(&uniform(1_000.0, 1_800.0), millis(30.0), 2_000);
-        assert!((share_above(&narrow, 1_200.0) - 0.75).abs() < 0.01);
-        assert!(share_above(&narrow, 1_800.0) <= 0.0);
+    fn preserves_uniform_bimodal_and_constant_distributions() {
+        let narrow = sample_lags(&uniform(1_000.0, 1_800.0), millis(30.0), 2_000);
+        assert!((fraction_above(&narrow, 1_200.0) - 0.75).abs() < 0.01);
+        assert!(fraction_above(&narrow, 1_800.0) <= 0.0);
 
-        let gap = lags(&with_gap(), millis(100.0), 5_000);
-        assert!((share_above(&gap, 1_500.0) - 0.05).abs() < 0.01);
+        let gap = sample_lags(&bimodal(), millis(100.0), 5_000);
+        assert!((fraction_above(&gap, 1_500.0) - 0.05).abs() < 0.01);
 
-        let constant = lags(&Dist::constant(millis(5.0)), millis(1.0), 10);
+        let constant = sample_lags(&Dist::constant(millis(5.0)), millis(1.0), 10);
         assert!(constant.iter().all(|&lag| lag == millis(5.0)));
     }
 
     /// Each trial begins in the long-run state, so that it needs no warm-up.
     #[test]
-    fn the_first_lag_has_the_distribution() {
-        let first = lags(&measured(), millis(1.0), 1);
-        assert!((share_above(&first, 800.0) - 0.5).abs() < 0.11);
+    fn first_lag_is_stationary() {
+        let first = sample_lags(&measured_dist(), millis(1.0), 1);
+        assert!((fraction_above(&first, 800.0) - 0.5).abs() < 0.11);
     }
 
     /// A uniform lag falls through its upper half, of 0.4 s, at about a second per second. A lag
     /// beyond a gap is seldom reached, and then lasts for much longer than it is.
     #[test]
-    fn episodes_last_as_long_as_the_lag_stays_high() {
-        let narrow = LagCycles::episode(&uniform(1_000.0, 1_800.0));
+    fn episode_duration_matches_time_at_high_lag() {
+        let narrow = LagCycles::episode_duration(&uniform(1_000.0, 1_800.0));
         assert!(
             (millis(350.0)..millis(900.0)).contains(&narrow),
             "{narrow:?}"
         );
-        assert!(LagCycles::episode(&with_gap()) > millis(10_000.0));
+        assert!(LagCycles::episode_duration(&bimodal()) > millis(10_000.0));
         assert_eq!(
-            LagCycles::episode(&Dist::constant(millis(5.0))),
+            LagCycles::episode_duration(&Dist::constant(millis(5.0))),
             Duration::ZERO
         );
     }
 
     #[test]
-    fn absurd_distributions_end() {
+    fn terminates_on_pathological_distribution() {
         let spec = DistSpec::Lognormal {
             median: Duration::from_nanos(1),
             sigma: 10.0,

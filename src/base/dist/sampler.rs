@@ -12,12 +12,12 @@ use rand_distr::{
 use super::percentiles::{Percentiles, interpolate};
 use super::spec::{DistSpec, QuantileSpec, WeightedSpec};
 use crate::math::{erfc, exp, ln, ln_gamma};
-use crate::{Problem, Quantity, Rng, RngStream};
+use crate::{InputError, Quantity, Rng, RngStream};
 
 /// Sample size for estimated means and medians; estimates need no more precision.
 const ESTIMATE_DRAWS: usize = 1_000;
 /// Why the constructors of `rand_distr` cannot fail: our ranges are narrower than theirs.
-const CHECKED: &str = "the parameters were checked";
+const VALIDATED: &str = "the parameters were checked";
 
 /// Draws from the exponential distribution with mean 1.
 #[inline]
@@ -53,8 +53,8 @@ impl<Q: Quantity> Dist<Q> {
     ///
     /// # Errors
     /// A parameter is out of range; the message gives the valid range.
-    pub fn new(spec: DistSpec<Q>) -> Result<Dist<Q>, Problem> {
-        let mean = mean_of(&spec);
+    pub fn new(spec: DistSpec<Q>) -> Result<Dist<Q>, InputError> {
+        let mean = exact_mean(&spec);
         let family = match spec {
             DistSpec::Constant(value) => Family::Constant(value.to_base()),
             DistSpec::Uniform { min, max } => Family::uniform(min.to_base(), max.to_base())?,
@@ -78,7 +78,7 @@ impl<Q: Quantity> Dist<Q> {
     }
 
     /// The distribution through the given percentiles, in the base unit.
-    pub fn through(percentiles: Percentiles) -> Dist<Q> {
+    pub fn from_percentiles(percentiles: Percentiles) -> Dist<Q> {
         let mean = percentiles.mean();
         Dist::from_family(Family::Percentiles(percentiles), mean)
     }
@@ -106,7 +106,7 @@ impl<Q: Quantity> Dist<Q> {
     }
 
     /// Whether this is the result of [`Dist::halved`].
-    pub fn is_half(&self) -> bool {
+    pub fn is_halved(&self) -> bool {
         matches!(self.sampler.family, Family::Half(_))
     }
 
@@ -118,12 +118,12 @@ impl<Q: Quantity> Dist<Q> {
 
     /// Draws the first value of a stream.
     #[inline]
-    pub fn first_of(&self, rng_stream: RngStream) -> Q {
+    pub fn sample_once(&self, rng_stream: RngStream) -> Q {
         self.sample(&mut rng_stream.rng())
     }
 
     /// Fills `values` with draws in the base unit, which are not rounded.
-    pub fn sample_each(&self, rng: &mut Rng, values: &mut [f64]) {
+    pub fn sample_into(&self, rng: &mut Rng, values: &mut [f64]) {
         values.fill_with(|| self.sampler.sample(rng));
     }
 
@@ -163,16 +163,16 @@ impl<Q: Quantity> Dist<Q> {
     }
 
     /// Estimates the quantile at a level from 0 to 1. Beyond 0.99999, the estimate is too low.
-    pub fn quantile(&self, level: f64) -> Q {
+    pub fn quantile(&self, q: f64) -> Q {
         /// With fewer draws above a quantile, its estimate would be a matter of luck.
-        const DRAWS_ABOVE: f64 = 10.0;
-        const MOST_DRAWS: usize = 100_000;
+        const TAIL_DRAWS: f64 = 10.0;
+        const MAX_DRAWS: usize = 100_000;
 
         if let Some(value) = self.as_constant() {
             return value;
         }
-        let draws = ((DRAWS_ABOVE / (1.0 - level)) as usize).clamp(ESTIMATE_DRAWS, MOST_DRAWS);
-        let rank = ((level * draws as f64) as usize).min(draws - 1);
+        let draws = ((TAIL_DRAWS / (1.0 - q)) as usize).clamp(ESTIMATE_DRAWS, MAX_DRAWS);
+        let rank = ((q * draws as f64) as usize).min(draws - 1);
 
         let mut sample = self.fixed_draws(draws);
         let (_, &mut value, _) = sample.select_nth_unstable_by(rank, f64::total_cmp);
@@ -180,7 +180,7 @@ impl<Q: Quantity> Dist<Q> {
     }
 
     /// Estimates the share of samples that are less than `limit`, from 0 to 1.
-    pub fn share_below(&self, limit: Q) -> f64 {
+    pub fn fraction_below(&self, limit: Q) -> f64 {
         let sample = self.fixed_sample();
         let below = sample.iter().filter(|&&value| value < limit.to_base());
         below.count() as f64 / sample.len() as f64
@@ -194,25 +194,25 @@ impl<Q: Quantity> Dist<Q> {
     /// and changes no draw of a trial.
     fn fixed_draws(&self, draws: usize) -> Vec<f64> {
         let mut sample = vec![0.0; draws];
-        self.sample_each(&mut RngStream::for_trial(0, 0).rng(), &mut sample);
+        self.sample_into(&mut RngStream::for_trial(0, 0).rng(), &mut sample);
         sample
     }
 
     /// No value is smaller than this one.
-    pub fn least(&self) -> Q {
-        Q::from_base(self.sampler.ends().least)
+    pub fn min(&self) -> Q {
+        Q::from_base(self.sampler.support().min)
     }
 
     /// No value is greater than this one. If the tail has no end, it is the greatest that the
     /// quantity has.
-    pub fn most(&self) -> Q {
-        Q::from_base(self.sampler.ends().most)
+    pub fn max(&self) -> Q {
+        Q::from_base(self.sampler.support().max)
     }
 
     /// A value that at most one of this many `draws` exceeds. Unlike [`Dist::quantile`], it reaches
     /// far into the tail, and errs on the high side.
-    pub fn rare(&self, draws: f64) -> Q {
-        Q::from_base(self.sampler.rare(ln(draws.max(2.0))))
+    pub fn tail_bound(&self, draws: f64) -> Q {
+        Q::from_base(self.sampler.tail_bound(ln(draws.max(2.0))))
     }
 
     /// Approximates the distribution by a few dozen values, largest first. Unlike a random sample,
@@ -241,7 +241,7 @@ impl<Q: Quantity> Dist<Q> {
 }
 
 /// The mean of a distribution in the base unit. It means nothing if a parameter is out of range.
-fn mean_of<Q: Quantity>(spec: &DistSpec<Q>) -> f64 {
+fn exact_mean<Q: Quantity>(spec: &DistSpec<Q>) -> f64 {
     match spec {
         DistSpec::Constant(mean)
         | DistSpec::Exponential { mean }
@@ -296,34 +296,36 @@ impl Sampler {
             Family::Pareto { pareto, .. } => pareto.sample(rng),
             Family::Mixture { choice, parts } => parts[choice.sample(rng)].sample(rng),
             Family::Quantiles(points) => interpolate(points, rng.random()),
-            Family::Percentiles(percentiles) => percentiles.at_score(standard_normal(rng)),
-            Family::Half(whole) => whole.sample(rng) / 2.0,
+            Family::Percentiles(percentiles) => percentiles.at_z_score(standard_normal(rng)),
+            Family::Half(inner) => inner.sample(rng) / 2.0,
         };
         self.shift + random
     }
 
     /// A value that is exceeded with a probability of at most exp(−`rarity`).
-    fn rare(&self, rarity: f64) -> f64 {
+    fn tail_bound(&self, surprisal: f64) -> f64 {
         // Both tails of a normal distribution together have at most exp(−z² / 2) beyond a score z.
-        let score = (2.0 * rarity).sqrt();
+        let score = (2.0 * surprisal).sqrt();
 
         let random = match &self.family {
             Family::Constant(_) | Family::Uniform { .. } | Family::Quantiles(_) => {
-                return self.ends().most;
+                return self.support().max;
             }
-            Family::Exponential { mean } => mean * rarity,
+            Family::Exponential { mean } => mean * surprisal,
             Family::TruncatedNormal(normal) => normal.from_zscore(score),
             Family::Lognormal(lognormal) => lognormal.from_zscore(score),
             // Boucheron, Lugosi and Massart, Concentration Inequalities, 2013, section 2.4.
-            Family::Gamma { scale, shape, .. } => scale * (shape + shape.sqrt() * score + rarity),
-            Family::Weibull { scale, shape, .. } => scale * exp(ln(rarity) / shape),
-            Family::Pareto { min, shape, .. } => min * exp(rarity / shape),
-            Family::Mixture { parts, .. } => {
-                let of_parts = parts.iter().map(|part| part.rare(rarity));
-                of_parts.fold(0.0, f64::max)
+            Family::Gamma { scale, shape, .. } => {
+                scale * (shape + shape.sqrt() * score + surprisal)
             }
-            Family::Percentiles(percentiles) => percentiles.at_score(score),
-            Family::Half(whole) => whole.rare(rarity) / 2.0,
+            Family::Weibull { scale, shape, .. } => scale * exp(ln(surprisal) / shape),
+            Family::Pareto { min, shape, .. } => min * exp(surprisal / shape),
+            Family::Mixture { parts, .. } => {
+                let bounds = parts.iter().map(|part| part.tail_bound(surprisal));
+                bounds.fold(0.0, f64::max)
+            }
+            Family::Percentiles(percentiles) => percentiles.at_z_score(score),
+            Family::Half(inner) => inner.tail_bound(surprisal) / 2.0,
         };
         self.shift + random
     }
@@ -334,18 +336,22 @@ impl Sampler {
                 value,
                 probability: 1.0,
             }],
-            Family::Uniform { ends, .. } => {
-                by_score(|score| ends.most - normal_tail(score) * (ends.most - ends.least))
+            Family::Uniform { support, .. } => {
+                discretize(|score| support.max - normal_tail(score) * (support.max - support.min))
             }
-            Family::Quantiles(points) => by_score(|score| interpolate(points, normal_tail(-score))),
-            Family::TruncatedNormal(normal) => by_score(|score| normal.from_zscore(score).max(0.0)),
-            Family::Lognormal(lognormal) => by_score(|score| lognormal.from_zscore(score)),
-            Family::Percentiles(percentiles) => by_score(|score| percentiles.at_score(score)),
+            Family::Quantiles(points) => {
+                discretize(|score| interpolate(points, normal_tail(-score)))
+            }
+            Family::TruncatedNormal(normal) => {
+                discretize(|score| normal.from_zscore(score).max(0.0))
+            }
+            Family::Lognormal(lognormal) => discretize(|score| lognormal.from_zscore(score)),
+            Family::Percentiles(percentiles) => discretize(|score| percentiles.at_z_score(score)),
             Family::Exponential { .. }
             | Family::Gamma { .. }
             | Family::Weibull { .. }
             | Family::Pareto { .. } => {
-                by_score(|score| self.rare(-ln(normal_tail(score))) - self.shift)
+                discretize(|score| self.tail_bound(-ln(normal_tail(score))) - self.shift)
             }
             Family::Mixture { choice, parts } => {
                 let mut points = Vec::new();
@@ -357,12 +363,12 @@ impl Sampler {
                 }
                 points
             }
-            Family::Half(whole) => {
+            Family::Half(inner) => {
                 let halve = |point: PointMass| PointMass {
                     value: point.value / 2.0,
                     ..point
                 };
-                whole.discretized().into_iter().map(halve).collect()
+                inner.discretized().into_iter().map(halve).collect()
             }
         };
 
@@ -372,37 +378,37 @@ impl Sampler {
         points
     }
 
-    fn ends(&self) -> Ends {
-        let ends = match &self.family {
-            &Family::Constant(value) => Some(Ends::only(value)),
-            &Family::Uniform { ends, .. } => Some(ends),
+    fn support(&self) -> Support {
+        let support = match &self.family {
+            &Family::Constant(value) => Some(Support::point(value)),
+            &Family::Uniform { support, .. } => Some(support),
             Family::Mixture { parts, .. } => {
-                parts.iter().map(Sampler::ends).reduce(Ends::around_both)
+                parts.iter().map(Sampler::support).reduce(Support::hull)
             }
             Family::Quantiles(points) => points
                 .iter()
-                .map(|&(_, value)| Ends::only(value))
-                .reduce(Ends::around_both),
-            Family::Half(whole) => {
-                let Ends { least, most } = whole.ends();
-                Some(Ends {
-                    least: least / 2.0,
-                    most: most / 2.0,
+                .map(|&(_, value)| Support::point(value))
+                .reduce(Support::hull),
+            Family::Half(inner) => {
+                let Support { min, max } = inner.support();
+                Some(Support {
+                    min: min / 2.0,
+                    max: max / 2.0,
                 })
             }
             _ => None,
         };
 
-        let Ends { least, most } = ends.unwrap_or(Ends::UNBOUNDED);
-        Ends {
-            least: self.shift + least,
-            most: self.shift + most,
+        let Support { min, max } = support.unwrap_or(Support::UNBOUNDED);
+        Support {
+            min: self.shift + min,
+            max: self.shift + max,
         }
     }
 }
 
 /// Evaluates a quantile function at standard scores from −4 to 6.
-fn by_score(quantile: impl Fn(f64) -> f64) -> Vec<PointMass> {
+fn discretize(quantile: impl Fn(f64) -> f64) -> Vec<PointMass> {
     const STEP: f64 = 0.25;
 
     (-16..=24)
@@ -421,29 +427,29 @@ fn normal_tail(score: f64) -> f64 {
 
 /// Two values outside of which a distribution has none.
 #[derive(Clone, Copy, Debug)]
-struct Ends {
-    least: f64,
+struct Support {
+    min: f64,
     /// Infinite if the tail has no end.
-    most: f64,
+    max: f64,
 }
 
-impl Ends {
-    const UNBOUNDED: Ends = Ends {
-        least: 0.0,
-        most: f64::INFINITY,
+impl Support {
+    const UNBOUNDED: Support = Support {
+        min: 0.0,
+        max: f64::INFINITY,
     };
 
-    fn only(value: f64) -> Ends {
-        Ends {
-            least: value,
-            most: value,
+    fn point(value: f64) -> Support {
+        Support {
+            min: value,
+            max: value,
         }
     }
 
-    fn around_both(self, other: Ends) -> Ends {
-        Ends {
-            least: self.least.min(other.least),
-            most: self.most.max(other.most),
+    fn hull(self, other: Support) -> Support {
+        Support {
+            min: self.min.min(other.min),
+            max: self.max.max(other.max),
         }
     }
 }
@@ -457,7 +463,7 @@ enum Family {
     Constant(f64),
     Uniform {
         uniform: Uniform<f64>,
-        ends: Ends,
+        support: Support,
     },
     Exponential {
         mean: f64,
@@ -491,26 +497,23 @@ enum Family {
 }
 
 impl Family {
-    fn uniform(min: f64, max: f64) -> Result<Family, Problem> {
+    fn uniform(min: f64, max: f64) -> Result<Family, InputError> {
         if max < min {
-            return Err(Problem::new("`max` is less than `min`"));
+            return Err(InputError::new("`max` is less than `min`"));
         }
         Ok(Family::Uniform {
-            uniform: Uniform::new_inclusive(min, max).expect(CHECKED),
-            ends: Ends {
-                least: min,
-                most: max,
-            },
+            uniform: Uniform::new_inclusive(min, max).expect(VALIDATED),
+            support: Support { min, max },
         })
     }
 
     fn normal(mean: f64, sd: f64) -> Family {
-        Family::TruncatedNormal(Normal::new(mean, sd).expect(CHECKED))
+        Family::TruncatedNormal(Normal::new(mean, sd).expect(VALIDATED))
     }
 
-    fn lognormal(median: f64, sigma: f64) -> Result<Family, Problem> {
+    fn lognormal(median: f64, sigma: f64) -> Result<Family, InputError> {
         if !(0.0..=10.0).contains(&sigma) {
-            return Err(Problem::new(format!(
+            return Err(InputError::new(format!(
                 "`sigma` is {sigma}; it must be between 0 and 10"
             )));
         }
@@ -518,17 +521,17 @@ impl Family {
             return Ok(Family::Constant(0.0));
         }
         Ok(Family::Lognormal(
-            LogNormal::new(ln(median), sigma).expect(CHECKED),
+            LogNormal::new(ln(median), sigma).expect(VALIDATED),
         ))
     }
 
-    fn gamma(mean: f64, shape: f64) -> Result<Family, Problem> {
+    fn gamma(mean: f64, shape: f64) -> Result<Family, InputError> {
         check_positive("shape", shape)?;
         if mean == 0.0 {
             return Ok(Family::Constant(0.0));
         }
         let scale = mean / shape;
-        let gamma = Gamma::new(shape, scale).expect(CHECKED);
+        let gamma = Gamma::new(shape, scale).expect(VALIDATED);
         Ok(Family::Gamma {
             gamma,
             scale,
@@ -536,12 +539,12 @@ impl Family {
         })
     }
 
-    fn weibull(scale: f64, shape: f64) -> Result<Family, Problem> {
+    fn weibull(scale: f64, shape: f64) -> Result<Family, InputError> {
         check_positive("shape", shape)?;
         if scale == 0.0 {
             return Ok(Family::Constant(0.0));
         }
-        let weibull = Weibull::new(scale, shape).expect(CHECKED);
+        let weibull = Weibull::new(scale, shape).expect(VALIDATED);
         Ok(Family::Weibull {
             weibull,
             scale,
@@ -549,18 +552,18 @@ impl Family {
         })
     }
 
-    fn pareto(min: f64, shape: f64) -> Result<Family, Problem> {
+    fn pareto(min: f64, shape: f64) -> Result<Family, InputError> {
         check_positive("shape", shape)?;
         if min == 0.0 {
             return Ok(Family::Constant(0.0));
         }
-        let pareto = Pareto::new(min, shape).expect(CHECKED);
+        let pareto = Pareto::new(min, shape).expect(VALIDATED);
         Ok(Family::Pareto { pareto, min, shape })
     }
 
-    fn mixture<Q>(parts: Vec<WeightedSpec<Q>>) -> Result<Family, Problem> {
+    fn mixture<Q>(parts: Vec<WeightedSpec<Q>>) -> Result<Family, InputError> {
         if parts.is_empty() {
-            return Err(Problem::new("a mixture needs at least one part"));
+            return Err(InputError::new("a mixture needs at least one part"));
         }
         for part in &parts {
             check_positive("weight", part.weight)?;
@@ -568,23 +571,22 @@ impl Family {
 
         let weights = parts.iter().map(|part| part.weight);
         Ok(Family::Mixture {
-            choice: WeightedIndex::new(weights).expect(CHECKED),
+            choice: WeightedIndex::new(weights).expect(VALIDATED),
             parts: parts.into_iter().map(|part| part.of.sampler).collect(),
         })
     }
 
-    fn quantiles<Q: Quantity>(quantiles: &[QuantileSpec<Q>]) -> Result<Family, Problem> {
+    fn quantiles<Q: Quantity>(quantiles: &[QuantileSpec<Q>]) -> Result<Family, InputError> {
         let points: Vec<(f64, f64)> = quantiles
             .iter()
             .map(|quantile| (quantile.at.as_f64(), quantile.value.to_base()))
             .collect();
 
-        let is_increasing = points.is_sorted_by(|(share, value), (next_share, next_value)| {
-            share < next_share && value <= next_value
-        });
+        let is_increasing = points
+            .is_sorted_by(|(q, value), (next_q, next_value)| q < next_q && value <= next_value);
         let is_complete = matches!(points[..], [(0.0, _), .., (1.0, _)]);
         if !is_increasing || !is_complete {
-            return Err(Problem::new(
+            return Err(InputError::new(
                 "quantiles must increase from `at = 0` to `at = 1`, and `value` must not decrease",
             ));
         }
@@ -593,9 +595,9 @@ impl Family {
 }
 
 /// Checks a shape or a weight.
-fn check_positive(name: &str, value: f64) -> Result<(), Problem> {
+fn check_positive(name: &str, value: f64) -> Result<(), InputError> {
     if !(1e-6..=1e6).contains(&value) {
-        return Err(Problem::new(format!(
+        return Err(InputError::new(format!(
             "`{name}` is {value}; it must be between 0.000001 and 1,000,000"
         )));
     }
@@ -612,7 +614,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_out_of_range_are_rejected() {
+    fn rejects_out_of_range_parameters() {
         let one_ms = millis(1.0);
         for spec in [
             DistSpec::Uniform {
@@ -645,7 +647,7 @@ mod tests {
     /// Every value that passes our checks must be accepted by `rand_distr`, which would otherwise
     /// cause a panic.
     #[test]
-    fn parameters_at_their_limits_can_be_sampled() {
+    fn samples_at_parameter_limits() {
         let mut specs = Vec::new();
         for size in [Duration::ZERO, Duration::from_nanos(1), Duration::MAX] {
             for min in [Duration::ZERO, size] {

@@ -12,7 +12,7 @@ use serde::de::{Deserializer, Error, MapAccess, Visitor};
 use super::percentiles::{PercentileKey, Percentiles, Quantile};
 use super::sampler::Dist;
 use crate::peeked_map::PeekedMap;
-use crate::{Probability, Problem, Quantity};
+use crate::{InputError, Probability, Quantity};
 
 /// A distribution of times or sizes. Each message, request or value draws its own sample.
 /// You can specify percentiles instead: `{ p50 = …, p99 = … }`, with `mean` if it is known.
@@ -84,8 +84,8 @@ pub enum DistSpec<Q> {
 
 impl<Q> Dist<Q> {
     /// Whether a table with this key is a distribution: the key names a shape or a percentile.
-    pub fn has_key(key: &str) -> bool {
-        const SHAPES: [&str; 11] = [
+    pub fn is_dist_key(key: &str) -> bool {
+        const FAMILIES: [&str; 11] = [
             "constant",
             "uniform",
             "exponential",
@@ -98,7 +98,7 @@ impl<Q> Dist<Q> {
             "mixture",
             "quantiles",
         ];
-        SHAPES.contains(&key) || PercentileKey::parse(key).is_some()
+        FAMILIES.contains(&key) || PercentileKey::parse(key).is_some()
     }
 }
 
@@ -153,7 +153,7 @@ impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
             .first_key()
             .is_some_and(|key| PercentileKey::parse(key).is_some())
         {
-            return read_percentiles(map);
+            return parse_percentiles(map);
         }
 
         let spec = DistSpec::deserialize(MapAccessDeserializer::new(&mut map))?;
@@ -167,29 +167,29 @@ impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
 }
 
 /// Reads a table such as `{ p50 = "12ms", p99 = "80ms" }`.
-fn read_percentiles<'de, Q, A>(mut map: A) -> Result<Dist<Q>, A::Error>
+fn parse_percentiles<'de, Q, A>(mut map: A) -> Result<Dist<Q>, A::Error>
 where
     Q: Quantity + Deserialize<'de>,
     A: MapAccess<'de>,
 {
-    let mut given = Vec::new();
+    let mut quantiles = Vec::new();
     let mut mean = None;
     while let Some(name) = map.next_key::<String>()? {
         let Some(key) = PercentileKey::parse(&name) else {
-            let problem = Problem::new(format!("`{name}` is not a percentile"))
+            let error = InputError::new(format!("`{name}` is not a percentile"))
                 .help("use `p50`, `\"p99.9\"` or `mean`");
-            return Err(A::Error::custom(problem));
+            return Err(A::Error::custom(error));
         };
 
         let value = map.next_value::<Q>()?.to_base();
         match key {
-            PercentileKey::At(share) => given.push(Quantile { share, value }),
+            PercentileKey::At(q) => quantiles.push(Quantile { q, value }),
             PercentileKey::Mean => mean = Some(value),
         }
     }
 
-    let percentiles = Percentiles::new(given, mean).map_err(A::Error::custom)?;
-    Ok(Dist::through(percentiles))
+    let percentiles = Percentiles::new(quantiles, mean).map_err(A::Error::custom)?;
+    Ok(Dist::from_percentiles(percentiles))
 }
 
 impl<'de, Q: Quantity + Deserialize<'de>> Deserialize<'de> for Dist<Q> {

@@ -33,7 +33,7 @@ impl Stragglers {
     /// Prepares a distribution, with draws from `stream`.
     pub fn new(delays: &Dist<Duration>, stream: RngStream) -> Stragglers {
         let mut draws = vec![0.0; DRAWS];
-        delays.sample_each(&mut stream.rng(), &mut draws);
+        delays.sample_into(&mut stream.rng(), &mut draws);
         for draw in &mut draws {
             *draw = draw.min(Duration::MAX.as_nanos() as f64);
         }
@@ -43,13 +43,13 @@ impl Stragglers {
         let mut knots = Vec::new();
         let mut excess = 0.0;
         let mut next_knot = 0;
-        for (longer, &delay) in draws.iter().enumerate() {
-            if longer > 0 {
-                excess += (draws[longer - 1] - delay) * longer as f64 / DRAWS as f64;
+        for (rank, &delay) in draws.iter().enumerate() {
+            if rank > 0 {
+                excess += (draws[rank - 1] - delay) * rank as f64 / DRAWS as f64;
             }
-            if longer == next_knot {
+            if rank == next_knot {
                 knots.push(Knot { delay, excess });
-                let to_nearer_end = longer.min(DRAWS - 1 - longer);
+                let to_nearer_end = rank.min(DRAWS - 1 - rank);
                 next_knot += (to_nearer_end / 8).clamp(1, DRAWS_PER_KNOT);
             }
         }
@@ -61,28 +61,34 @@ impl Stragglers {
     /// `window`. The result counts from the start of the window; `None` if no message leaves.
     pub fn last_arrival(
         &self,
-        expected: f64,
+        expected_count: f64,
         window: Duration,
         stream: RngStream,
     ) -> Option<Duration> {
         let width = window.as_nanos().max(1) as f64;
-        let wanted = standard_exponential(&mut stream.rng()) / expected;
-        if wanted.is_nan() || wanted >= 1.0 {
+        let target_fraction = standard_exponential(&mut stream.rng()) / expected_count;
+        if target_fraction.is_nan() || target_fraction >= 1.0 {
             return None;
         }
 
         // The share of the messages that arrive later than this after the end of the window.
-        let share_after =
+        let in_flight_fraction =
             |knot: &Knot| (knot.excess - self.excess_over(knot.delay + width)) / width;
-        let position = self.knots.partition_point(|it| share_after(it) > wanted);
+        let position = self
+            .knots
+            .partition_point(|knot| in_flight_fraction(knot) > target_fraction);
         let position = position.min(self.knots.len() - 1);
         let late = &self.knots[position];
-        let (early_delay, early_share) = match position.checked_sub(1) {
-            Some(early) => (self.knots[early].delay, share_after(&self.knots[early])),
+        let (early_delay, early_fraction) = match position.checked_sub(1) {
+            Some(early) => (
+                self.knots[early].delay,
+                in_flight_fraction(&self.knots[early]),
+            ),
             None => (late.delay - width, 1.0),
         };
 
-        let progress = (early_share - wanted) / (early_share - share_after(late));
+        let progress =
+            (early_fraction - target_fraction) / (early_fraction - in_flight_fraction(late));
         let after_end = early_delay + progress.clamp(0.0, 1.0) * (late.delay - early_delay);
         Some(Duration::from_nanos_f64(width + after_end))
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use clap::Args as ClapArgs;
 
 use crate::failure::CliError;
-use crate::folder::{ForeignFiles, OutputFile};
+use crate::results_dir::{ForeignFiles, OutputFile};
 
 #[derive(Debug, ClapArgs)]
 pub struct ForceArg {

@@ -24,13 +24,13 @@ pub(crate) use scenario::CasesArgs;
 pub use scenario::{ExecutionArgs, OverrideArgs, ScenarioArgs};
 pub use shard::Shard;
 pub(crate) use shard::ShardArg;
-pub use time::time;
-pub use time::{TimeError, interval};
-pub(crate) use why::Format;
+pub use time::parse_duration;
+pub use time::{TimeError, parse_interval};
 pub use why::WhyArgs;
+pub(crate) use why::WhyFormat;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub enum CoreCommand {
     /// Create a starter scenario
     New(NewArgs),
     /// Validate a scenario and show what it would run

@@ -7,8 +7,8 @@ use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 use edgelag_report::{is_explanation, is_result};
 
 use crate::failure::CliError;
-use crate::folder::{ForeignFiles, ResultsFolder};
 use crate::progress::ProgressDisplay;
+use crate::results_dir::{ForeignFiles, ResultsDir};
 
 const OUTPUT: &str = "Output";
 
@@ -49,8 +49,8 @@ pub(crate) struct OutputArgs {
 impl OutputArgs {
     /// Whether an option asks for other files or another text than a results folder has.
     pub(crate) fn needs_trials(&self) -> bool {
-        let has_other_files = self.out.is_some() || self.png || self.each_trial;
-        has_other_files || self.verbose || self.format != ResultFormat::Human
+        let needs_new_files = self.out.is_some() || self.png || self.each_trial;
+        needs_new_files || self.verbose || self.format != ResultFormat::Human
     }
 
     pub(crate) fn progress_display(&self) -> ProgressDisplay {
@@ -58,9 +58,9 @@ impl OutputArgs {
     }
 
     /// Opens the results folder. Files of others in it are an error without `--force`.
-    pub(crate) fn open(&self, folder: &Path) -> Result<ResultsFolder, CliError> {
+    pub(crate) fn open(&self, path: &Path) -> Result<ResultsDir, CliError> {
         let foreign_files = ForeignFiles::from_force(self.force);
-        ResultsFolder::open(folder, foreign_files, |name| self.may_write(name))
+        ResultsDir::open(path, foreign_files, |name| self.may_write(name))
     }
 
     /// Whether a run may write a file of this name. Which tables and charts it has shows only after
@@ -68,7 +68,7 @@ impl OutputArgs {
     fn may_write(&self, name: &str) -> bool {
         let is_png = Path::new(name)
             .extension()
-            .is_some_and(|kind| kind == "png");
+            .is_some_and(|extension| extension == "png");
         is_result(name) && !is_explanation(name) && (self.png || !is_png)
     }
 }

@@ -6,7 +6,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args as ClapArgs, ValueHint};
 
 use edgelag_api::Edits;
-use edgelag_scenario::Workloads;
+use edgelag_scenario::WorkloadPolicy;
 use edgelag_sim::Execution;
 
 const CHANGES: &str = "Change the scenario";
@@ -141,11 +141,11 @@ impl CasesArgs {
         }
     }
 
-    pub(crate) fn workloads(&self) -> Workloads {
+    pub(crate) fn workload_policy(&self) -> WorkloadPolicy {
         if self.allow_different_workloads {
-            Workloads::Any
+            WorkloadPolicy::Any
         } else {
-            Workloads::Equal
+            WorkloadPolicy::Equal
         }
     }
 }
@@ -165,7 +165,7 @@ pub struct ExecutionArgs {
     /// trial has the same results either way [default: direct]
     #[arg(
         long,
-        value_parser = execution(),
+        value_parser = execution_parser(),
         value_name = "HOW",
         help_heading = EXECUTION,
         hide_short_help = true
@@ -173,10 +173,10 @@ pub struct ExecutionArgs {
     pub(crate) execution: Option<Execution>,
 }
 
-fn execution() -> impl TypedValueParser<Value = Execution> {
+fn execution_parser() -> impl TypedValueParser<Value = Execution> {
     PossibleValuesParser::new(["direct", "general"]).map(|name| match name.as_str() {
-        "general" => Execution::General,
-        _ => Execution::Direct,
+        "general" => Execution::Sequential,
+        _ => Execution::Partitioned,
     })
 }
 

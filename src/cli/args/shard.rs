@@ -62,9 +62,9 @@ impl FromStr for ShardArg {
 
     fn from_str(text: &str) -> Result<ShardArg, ShardError> {
         let shard = match text.split_once('/') {
-            None if text == "auto" => shard_of_task(None)?,
+            None if text == "auto" => shard_from_env(None)?,
             None => return Err(ShardError::Malformed),
-            Some(("auto", count)) => shard_of_task(Some(count))?,
+            Some(("auto", count)) => shard_from_env(Some(count))?,
             Some((number, count)) => Shard::parse(number, count).ok_or(ShardError::Malformed)?,
         };
         Ok(ShardArg {
@@ -107,17 +107,17 @@ fn index_variables() -> String {
 
 /// The shard of this task. Task 0 runs the last shard, so it does not matter whether tasks count
 /// from 0 or from 1.
-fn shard_of_task(given_count: Option<&str>) -> Result<Shard, ShardError> {
+fn shard_from_env(explicit_count: Option<&str>) -> Result<Shard, ShardError> {
     let task = SCHEDULERS
         .iter()
-        .find_map(|scheduler| Some((scheduler, variable(scheduler.index)?)));
+        .find_map(|scheduler| Some((scheduler, env_var(scheduler.index)?)));
     let (scheduler, index) = task.ok_or(ShardError::NoJobArray)?;
 
-    let count = match given_count {
+    let count = match explicit_count {
         Some(count) => count.to_owned(),
         None => scheduler
             .count
-            .and_then(variable)
+            .and_then(env_var)
             .ok_or(ShardError::UnknownCount)?,
     };
 
@@ -133,6 +133,6 @@ fn shard_of_task(given_count: Option<&str>) -> Result<Shard, ShardError> {
     clippy::disallowed_methods,
     reason = "the merged results do not depend on the shards"
 )]
-fn variable(name: &str) -> Option<String> {
+fn env_var(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }

@@ -4,7 +4,7 @@ use std::time::Duration as StdDuration;
 
 use thiserror::Error;
 
-use edgelag_base::{Duration, Problem};
+use edgelag_base::{Duration, InputError};
 use edgelag_scenario::text::parse_quantity;
 
 /// Commands of the user cannot be timed more precisely.
@@ -14,8 +14,8 @@ const MIN_INTERVAL: StdDuration = StdDuration::from_millis(1);
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum TimeError {
     /// It is no duration. clap quotes the message in a line of its own, so the help joins it.
-    #[error("{}", .0.on_one_line())]
-    Malformed(Problem),
+    #[error("{}", .0.to_single_line())]
+    Malformed(InputError),
     #[error("it must be at least {minimum:?}")]
     TooShort { minimum: StdDuration },
 }
@@ -24,7 +24,7 @@ pub enum TimeError {
 ///
 /// # Errors
 /// The text is no duration.
-pub fn time(text: &str) -> Result<Duration, TimeError> {
+pub fn parse_duration(text: &str) -> Result<Duration, TimeError> {
     parse_quantity(text).map_err(TimeError::Malformed)
 }
 
@@ -32,8 +32,8 @@ pub fn time(text: &str) -> Result<Duration, TimeError> {
 ///
 /// # Errors
 /// The text is not a duration, or the duration is out of range.
-pub fn interval(text: &str) -> Result<StdDuration, TimeError> {
-    let interval = StdDuration::from_nanos(time(text)?.as_nanos());
+pub fn parse_interval(text: &str) -> Result<StdDuration, TimeError> {
+    let interval = StdDuration::from_nanos(parse_duration(text)?.as_nanos());
     if interval < MIN_INTERVAL {
         return Err(TimeError::TooShort {
             minimum: MIN_INTERVAL,

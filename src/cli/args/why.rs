@@ -68,8 +68,8 @@ pub struct WhyArgs {
     #[arg(long)]
     pub(crate) force: bool,
     /// Output format
-    #[arg(long, value_enum, default_value_t = Format::Human)]
-    pub(crate) format: Format,
+    #[arg(long, value_enum, default_value_t = WhyFormat::Human)]
+    pub(crate) format: WhyFormat,
     /// Don't show progress
     #[arg(long)]
     pub(crate) no_progress: bool,
@@ -92,7 +92,7 @@ impl WhyArgs {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub(crate) enum Format {
+pub(crate) enum WhyFormat {
     /// The explanations as text
     Human,
     /// The explanations as JSON

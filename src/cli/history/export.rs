@@ -7,8 +7,8 @@ use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use super::recording::record;
 use crate::args::{ExportArgs, WriteEndArg};
 use crate::failure::CliError;
-use crate::output::{display_path, print_message, printed};
-use crate::signals::{UntilSignal, signal_exit_code};
+use crate::output::{display_path, ignore_broken_pipe, print_message};
+use crate::signals::{InterruptibleWriter, signal_exit_code};
 use crate::source;
 
 /// Runs the trial, and writes its operations to a file or to standard output.
@@ -29,15 +29,15 @@ pub(super) fn export(args: &ExportArgs) -> Result<(), CliError> {
 
     let write = |out: &mut dyn Write| write_history(out, case, &trial, write_end, columns);
     let Some(out) = out else {
-        return printed(write(&mut stdout().lock()));
+        return ignore_broken_pipe(write(&mut stdout().lock()));
     };
 
     // A history can have gigabytes, and the same command gives it again.
-    let written = out.write_with(|file| write(&mut UntilSignal(file)));
-    if written.is_err() && signal_exit_code().is_some() {
+    let result = out.write_with(|file| write(&mut InterruptibleWriter(file)));
+    if result.is_err() && signal_exit_code().is_some() {
         let path = display_path(out.path());
         print_message(&format!("interrupted; {path} was not written"));
         return Ok(());
     }
-    written
+    result
 }

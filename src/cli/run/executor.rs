@@ -13,11 +13,11 @@ use std::io::{self, BufRead, Read, Write, stdin, stdout};
 
 use edgelag_experiment::TrialId;
 
-use super::journal::{JournalHeader, TrialIndex, trials_in};
+use super::journal::{JournalHeader, TrialIndex, parse_entries};
 use crate::failure::CliError;
 
 /// Starts a request: the record separator of ASCII.
-const REQUEST: char = '\x1e';
+const REQUEST_PREFIX: char = '\x1e';
 
 /// The maximum size of a response's length line, in bytes.
 const MAX_LINE_BYTES: u64 = 32;
@@ -33,7 +33,7 @@ pub(super) fn send(bytes: &[u8]) -> io::Result<()> {
 pub(super) fn send_plan(header: &JournalHeader) -> Result<(), CliError> {
     let send_error = |error| CliError::io("sending the plan to the executor", &error);
     let plan = postcard::to_stdvec(header).map_err(|error| send_error(io::Error::other(error)))?;
-    let line = format!("{REQUEST}plan {}\n", plan.len());
+    let line = format!("{REQUEST_PREFIX}plan {}\n", plan.len());
     send(&[line.as_bytes(), &plan].concat()).map_err(send_error)
 }
 
@@ -47,11 +47,11 @@ pub(super) fn request(
 ) -> io::Result<()> {
     let mut missing: BTreeSet<TrialId> = trials.iter().copied().collect();
     while !missing.is_empty() {
-        let requested = missing.len();
+        let requested_count = missing.len();
         send_trials(&missing)?;
 
         while let Some(response) = read_response()? {
-            for (trial, entry) in trials_in(index, &response)? {
+            for (trial, entry) in parse_entries(index, &response)? {
                 if missing.remove(&trial) {
                     save(trial, &entry);
                     on_progress(1.0);
@@ -65,7 +65,7 @@ pub(super) fn request(
         if !on_progress(0.0) {
             return Ok(());
         }
-        if missing.len() == requested {
+        if missing.len() == requested_count {
             return Err(io::Error::other(
                 "the workers returned none of the requested trials",
             ));
@@ -75,7 +75,7 @@ pub(super) fn request(
 }
 
 fn send_trials(trials: &BTreeSet<TrialId>) -> io::Result<()> {
-    let mut line = format!("{REQUEST}trials");
+    let mut line = format!("{REQUEST_PREFIX}trials");
     for id in trials {
         line.push_str(&format!(" {}:{}", id.case, id.trial));
     }

@@ -9,70 +9,70 @@ use itertools::Itertools;
 
 use edgelag_api::Edits;
 use edgelag_api::pipeline::{Pipeline, TrialStore};
-use edgelag_experiment::{Plan, TrialId};
+use edgelag_experiment::{TrialId, TrialPlan};
 use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 use edgelag_sim::Execution;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 
 use super::journal::{Journal, JournalHeader, OpenedJournal, invalid_journal};
 use super::writer::ResultsWriter;
 use crate::args::{OutputArgs, Shard};
 use crate::execution::cores;
 use crate::failure::{CliError, PARTIAL};
-use crate::folder::{Directory, JOURNAL, MANIFEST, default_folder};
 use crate::output::{display_path, pluralize, print_message};
+use crate::results_dir::{Directory, JOURNAL, MANIFEST, default_dir};
 use crate::signals::Signals;
 
 /// Whether a folder has saved trials, or is no results folder and has them in a subfolder.
 pub(crate) fn has_saved_trials(path: &Path) -> bool {
-    let Ok(folder) = Directory::open(path) else {
+    let Ok(dir) = Directory::open(path) else {
         return false;
     };
 
     // A folder that cannot be read counts as empty: the command reports the error when it reads.
-    let has_journal = |folder: &Directory| folder.contains(JOURNAL).unwrap_or(false);
-    if has_journal(&folder) {
+    let has_journal = |dir: &Directory| dir.contains(JOURNAL).unwrap_or(false);
+    if has_journal(&dir) {
         return true;
     }
-    if folder.contains(MANIFEST).unwrap_or(false) {
+    if dir.contains(MANIFEST).unwrap_or(false) {
         return false;
     }
-    folder.folders().unwrap_or_default().iter().any(has_journal)
+    dir.subdirs().unwrap_or_default().iter().any(has_journal)
 }
 
 /// Writes the results of the trials in these folders; they are partial if trials are missing.
-pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, CliError> {
-    let mut journals = open_all(folders)?;
+pub(crate) fn merge(dirs: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, CliError> {
+    let mut journals = open_all(dirs)?;
     check_same_run(&journals)?;
 
     let header = journals[0].header().clone();
     let loaded = header.load(&display_path(&journals[0].path()))?;
-    let start = Pipeline::new(&loaded.scenario, Execution::Direct, cores())?;
-    let solved = replay_search(&start, &mut journals)?;
-    let pipeline = start.for_step(solved.as_ref().unwrap_or(&loaded.scenario));
+    let start = Pipeline::new(&loaded.scenario, Execution::Partitioned, cores())?;
+    let solved_scenario = replay_search(&start, &mut journals)?;
+    let pipeline = start.for_step(solved_scenario.as_ref().unwrap_or(&loaded.scenario));
 
     let first = &journals[0];
     let mut store = SavedTrials::new(&journals, pipeline.plan().cases)?;
-    let allotment = pipeline.allot(&mut store)?;
-    let how_to_complete = how_to_complete(first, &pipeline.plan(), &store);
+    let allotment = pipeline.run_rounds(&mut store)?;
+    let hint = resume_hint(first, &pipeline.plan(), &store);
     if allotment.trial_count() == 0 {
         // Variants count only the trials that all of them have.
-        let problem = if store.journal_of.is_empty() {
+        let problem = if store.journal_by_trial.is_empty() {
             "no trial has finished"
         } else {
             "no trial has finished in all variants"
         };
-        return Err(CliError::user(format!("{problem}\n{how_to_complete}")));
+        return Err(CliError::user(format!("{problem}\n{hint}")));
     }
 
-    let folder = match (&args.out, header.shard) {
+    let dir = match (&args.out, header.shard) {
         (Some(out), _) => out.clone(),
-        (None, Some(_)) => default_folder(&loaded.name)?,
-        (None, None) => first.folder().to_owned(),
+        (None, Some(_)) => default_dir(&loaded.name)?,
+        (None, None) => first.dir().to_owned(),
     };
-    let mut writer = ResultsWriter::open(&loaded, header.command.clone(), args, &folder)?;
+    let mut writer = ResultsWriter::open(&loaded, header.command.clone(), args, &dir)?;
     let signals = Signals::listen()?;
 
     let on_signal = || print_message("interrupted; no results written");
@@ -81,15 +81,15 @@ pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, 
         return Ok(exit_code);
     }
 
-    let finished = allotment.trial_count();
+    let finished_count = allotment.trial_count();
     let plan = pipeline.plan();
-    let planned: u64 = plan
+    let planned_count: u64 = plan
         .cases
         .iter()
         .map(|case| u64::from(case.rounds.last()))
         .sum();
     print_message(&format!(
-        "warning: the results are partial: {finished} of {planned} trials\n{how_to_complete}"
+        "warning: the results are partial: {finished_count} of {planned_count} trials\n{hint}"
     ));
     Ok(ExitCode::from(PARTIAL))
 }
@@ -123,17 +123,17 @@ fn replay_search(start: &Pipeline, journals: &mut [Journal]) -> Result<Option<Sc
 /// The trials of several journals. It runs none.
 struct SavedTrials<'a> {
     cases: &'a [Case],
-    journal_of: BTreeMap<TrialId, &'a Journal>,
+    journal_by_trial: BTreeMap<TrialId, &'a Journal>,
 }
 
 impl<'a> SavedTrials<'a> {
     /// Fails if several journals have a trial and differ in it. Each copy is compared with the
     /// first, because journals may lack any of their trials.
     fn new(journals: &'a [Journal], cases: &'a [Case]) -> Result<SavedTrials<'a>, CliError> {
-        let mut journal_of = BTreeMap::new();
+        let mut journal_by_trial = BTreeMap::new();
         for journal in journals {
             for trial in journal.trials() {
-                match journal_of.entry(trial) {
+                match journal_by_trial.entry(trial) {
                     Entry::Vacant(entry) => {
                         entry.insert(journal);
                     }
@@ -141,7 +141,10 @@ impl<'a> SavedTrials<'a> {
                 }
             }
         }
-        Ok(SavedTrials { cases, journal_of })
+        Ok(SavedTrials {
+            cases,
+            journal_by_trial,
+        })
     }
 }
 
@@ -153,22 +156,24 @@ impl TrialStore for SavedTrials<'_> {
     }
 
     fn has(&self, trial: TrialId) -> bool {
-        self.journal_of.contains_key(&trial)
+        self.journal_by_trial.contains_key(&trial)
     }
 
-    fn read(&self, trial: TrialId) -> Result<Observations, CliError> {
-        self.journal_of[&trial].read(trial, &self.cases[trial.case])
+    fn read(&self, trial: TrialId) -> Result<TrialResult, CliError> {
+        self.journal_by_trial[&trial].read(trial, &self.cases[trial.case])
     }
 }
 
 /// Says how to get the missing trials. Shards are listed as schedulers read them: `2,7`.
-fn how_to_complete(first: &Journal, plan: &Plan, store: &SavedTrials) -> String {
+fn resume_hint(first: &Journal, plan: &TrialPlan, store: &SavedTrials) -> String {
     let Some(Shard { count, .. }) = first.header().shard else {
         return format!("  = help: resume the run: {}", first.header().command);
     };
 
-    let missing = plan.jobs().filter(|&trial| !store.has(trial));
-    let shards: BTreeSet<u32> = missing.map(|trial| first.index().shard_of(trial)).collect();
+    let missing = plan.first_round().filter(|&trial| !store.has(trial));
+    let shards: BTreeSet<u32> = missing
+        .map(|trial| first.index().shard_for(trial))
+        .collect();
     format!(
         "  = note: {} missing or incomplete: {} of {count}\n  = help: run these shards again with \
          --shard I/{count}, or in a job array with --shard auto/{count}\n  = help: or add their \
@@ -179,10 +184,10 @@ fn how_to_complete(first: &Journal, plan: &Plan, store: &SavedTrials) -> String 
 }
 
 /// Opens the journals in these folders, in the order of their shards. There is at least one.
-fn open_all(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
+fn open_all(dirs: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
     let mut journals = Vec::new();
-    for folder in folders {
-        journals.extend(open_in(folder)?);
+    for dir in dirs {
+        journals.extend(open_in(dir)?);
     }
     journals.sort_by_key(|journal| (journal.header().shard, journal.path()));
     journals.dedup_by_key(|journal| journal.path());
@@ -192,14 +197,14 @@ fn open_all(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
 /// Opens the journal in a folder, or else those in its subfolders.
 fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
     let read_error = &CliError::on_path("reading", path);
-    let folder = Directory::open(path).map_err(read_error)?;
-    if let Some(journal) = journal_in(&folder, path)? {
+    let dir = Directory::open(path).map_err(read_error)?;
+    if let Some(journal) = journal_in(&dir, path)? {
         return Ok(vec![journal]);
     }
 
     let mut journals = Vec::new();
-    for subfolder in folder.folders().map_err(read_error)? {
-        journals.extend(journal_in(&subfolder, path)?);
+    for subdir in dir.subdirs().map_err(read_error)? {
+        journals.extend(journal_in(&subdir, path)?);
     }
     if journals.is_empty() {
         return Err(CliError::user(format!(
@@ -212,19 +217,19 @@ fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
 }
 
 /// The journal in `folder`, if it has one. I/O errors name `argument`, the path that the user gave.
-fn journal_in(folder: &Directory, argument: &Path) -> Result<Option<Journal>, CliError> {
-    let opened = Journal::open_to_read(folder).map_err(CliError::on_path("reading", argument))?;
+fn journal_in(dir: &Directory, user_path: &Path) -> Result<Option<Journal>, CliError> {
+    let opened = Journal::open_read_only(dir).map_err(CliError::on_path("reading", user_path))?;
     match opened {
-        OpenedJournal::Trials(journal) => Ok(Some(*journal)),
-        OpenedJournal::Invalid => Err(invalid_journal(folder, "and run this shard again")),
-        OpenedJournal::Nothing => Ok(None),
+        OpenedJournal::Valid(journal) => Ok(Some(*journal)),
+        OpenedJournal::Invalid => Err(invalid_journal(dir, "and run this shard again")),
+        OpenedJournal::Missing => Ok(None),
     }
 }
 
 fn check_same_run(journals: &[Journal]) -> Result<(), CliError> {
     let first = &journals[0];
     for journal in &journals[1..] {
-        if let Some(difference) = why_not_same_run(first.header(), journal.header()) {
+        if let Some(difference) = run_mismatch(first.header(), journal.header()) {
             return Err(CliError::user(format!(
                 "{} and {} are not shards of the same run: {difference}",
                 display_path(&first.path()),
@@ -236,7 +241,7 @@ fn check_same_run(journals: &[Journal]) -> Result<(), CliError> {
 }
 
 /// Why two journals cannot be combined; `None` if they can.
-fn why_not_same_run(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
+fn run_mismatch(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
     let shard_count = |header: &JournalHeader| header.shard.map_or(1, |shard| shard.count);
 
     if a.version != b.version {
@@ -264,7 +269,7 @@ fn why_not_same_run(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
 
 /// Checks that two copies of a shard agree in a trial that both have.
 fn check_same_trial(first: &Journal, second: &Journal, id: TrialId) -> Result<(), CliError> {
-    if first.content_of(id)? == second.content_of(id)? {
+    if first.read_payload(id)? == second.read_payload(id)? {
         return Ok(());
     }
     Err(CliError::user(format!(

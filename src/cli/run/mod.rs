@@ -25,21 +25,21 @@ use edgelag_sim::Execution;
 use crate::args::{RunArgs, Shard, ShardArg};
 use crate::execution;
 use crate::failure::CliError;
-use crate::folder::{ForeignFiles, default_folder};
 use crate::output::{display_path, pluralize, print, print_message};
 use crate::progress::{LiveTable, Progress};
+use crate::results_dir::{ForeignFiles, default_dir};
 use crate::signals::Signals;
-use crate::source::{Loaded, Request, rerun};
-use journal::{ReadOn, StoredText};
+use crate::source::{LoadRequest, LoadedScenario, rerun};
+use journal::{Portability, StoredText};
 use resume::open_journal;
-use trials::{Runner, Simulator, Stop};
+use trials::{StopReason, TrialBackend, TrialRunner};
 use writer::ResultsWriter;
 
 pub use journal::JournalHeader;
 
 /// Runs the trials that are not yet saved, and writes the results.
 pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
-    let mut request = Request::new(&args.cases)?;
+    let mut request = LoadRequest::new(&args.cases)?;
     let mut loaded = request.load()?;
 
     if args.shard.is_some() && loaded.scenario.search.is_some() {
@@ -53,7 +53,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     }
 
     let threads = execution::threads(&args.execution_args);
-    if args.shard.is_some() && loaded.scenario.open_placements().is_some() {
+    if args.shard.is_some() && loaded.scenario.pending_placements().is_some() {
         place_replicas(&mut request, &mut loaded, threads, args)?;
     }
 
@@ -61,24 +61,24 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let pipeline = Pipeline::new(&loaded.scenario, execution, threads)?;
     let plan = pipeline.plan();
 
-    let header = header(args, &request, &loaded)?;
-    let folder = results_path(args, &loaded.name)?;
-    let mut writer = ResultsWriter::open(&loaded, header.command.clone(), &args.results, &folder)?;
+    let header = journal_header(args, &request, &loaded)?;
+    let dir = results_path(args, &loaded.name)?;
+    let mut writer = ResultsWriter::open(&loaded, header.command.clone(), &args.results, &dir)?;
     let signals = Signals::listen()?.with_max_memory(loaded.scenario.max_memory);
 
-    let mut simulator = Simulator::Threads(threads);
+    let mut simulator = TrialBackend::Threads(threads);
     if args.executor {
-        simulator = Simulator::Executor;
+        simulator = TrialBackend::Executor;
         executor::send_plan(&header)?;
     }
     let foreign_files = ForeignFiles::from_force(args.results.force);
-    let mut journal = open_journal(writer.folder.directory(), header, foreign_files)?;
+    let mut journal = open_journal(writer.dir.directory(), header, foreign_files)?;
 
     let progress = Progress::new(0, args.results.progress_display());
-    let mut runner = Runner {
+    let mut runner = TrialRunner {
         plan,
         journal: &mut journal,
-        simulator,
+        backend: simulator,
         signals: &signals,
         progress: &progress,
         live_table: LiveTable::new(&progress, &plan),
@@ -86,7 +86,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     if runner.journal.trial_count() > 0 && !args.results.quiet {
         print_message(&format!(
             "resuming: {} already finished",
-            runner.saved_count()
+            runner.format_saved_count()
         ));
     }
 
@@ -101,8 +101,8 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
 /// Searches for the best placements before a shard starts, because shards need all cases in
 /// advance. The search is deterministic, so every shard finds the same ones.
 fn place_replicas(
-    request: &mut Request,
-    loaded: &mut Loaded,
+    request: &mut LoadRequest,
+    loaded: &mut LoadedScenario,
     threads: usize,
     args: &RunArgs,
 ) -> Result<(), CliError> {
@@ -111,12 +111,12 @@ fn place_replicas(
         args.results.progress_display(),
     );
     let on_progress = |trials| {
-        progress.add(trials);
+        progress.advance(trials);
         true
     };
     let load = |edits: &Edits| request.load_with(edits);
     let assess = |step: &Pipeline, _: &Edits| Ok(step.assess_unsaved(threads, &on_progress)?);
-    let start = Pipeline::new(&loaded.scenario, Execution::Direct, threads)?;
+    let start = Pipeline::new(&loaded.scenario, Execution::Partitioned, threads)?;
     let outcome = start.search(&request.edits, load, assess);
     progress.finish();
 
@@ -127,7 +127,11 @@ fn place_replicas(
     Ok(())
 }
 
-fn header(args: &RunArgs, request: &Request, loaded: &Loaded) -> Result<JournalHeader, CliError> {
+fn journal_header(
+    args: &RunArgs,
+    request: &LoadRequest,
+    loaded: &LoadedScenario,
+) -> Result<JournalHeader, CliError> {
     let mut command = rerun::command(
         "run",
         &args.cases.scenarios,
@@ -139,9 +143,9 @@ fn header(args: &RunArgs, request: &Request, loaded: &Loaded) -> Result<JournalH
     }
 
     let read_on = if args.shard.is_some() || args.executor {
-        ReadOn::OtherMachines
+        Portability::AnyMachine
     } else {
-        ReadOn::ThisMachine
+        Portability::ThisMachine
     };
     let texts = request
         .sources
@@ -155,7 +159,8 @@ fn header(args: &RunArgs, request: &Request, loaded: &Loaded) -> Result<JournalH
         texts: texts.collect::<Result<_, _>>()?,
         edits: request.edits.clone(),
         shard: args.shard.map(|arg| arg.shard),
-        is_search: loaded.scenario.search.is_some() || loaded.scenario.open_placements().is_some(),
+        is_search: loaded.scenario.search.is_some()
+            || loaded.scenario.pending_placements().is_some(),
         cases: Vec::new(),
     };
     header.set_cases(&loaded.scenario, &request.edits);
@@ -170,20 +175,24 @@ fn results_path(args: &RunArgs, name: &str) -> Result<PathBuf, CliError> {
         is_automatic,
     }) = args.shard
     else {
-        return out.map_or_else(|| default_folder(name), Ok);
+        return out.map_or_else(|| default_dir(name), Ok);
     };
 
     let parent = match out {
         // All tasks of a job array have the same command line, so each needs a subfolder.
         Some(out) if is_automatic => out,
         Some(out) => return Ok(out),
-        None => default_folder(&format!("{name}-shards"))?,
+        None => default_dir(&format!("{name}-shards"))?,
     };
     Ok(parent.join(format!("{}-of-{}", shard.number, shard.count)))
 }
 
 /// Runs all trials of a shard.
-fn run_shard(runner: &mut Runner, shard: Shard, args: &RunArgs) -> Result<ExitCode, Stop> {
+fn run_shard(
+    runner: &mut TrialRunner,
+    shard: Shard,
+    args: &RunArgs,
+) -> Result<ExitCode, StopReason> {
     let trials: Vec<TrialId> = runner.journal.index().trials().collect();
     runner.run_missing(&trials)?;
     runner.progress.finish();
@@ -194,7 +203,7 @@ fn run_shard(runner: &mut Runner, shard: Shard, args: &RunArgs) -> Result<ExitCo
             shard.number,
             shard.count,
             pluralize(trials.len(), "trial"),
-            display_path(runner.journal.folder())
+            display_path(runner.journal.dir())
         ))?;
     }
     Ok(ExitCode::SUCCESS)
@@ -202,31 +211,31 @@ fn run_shard(runner: &mut Runner, shard: Shard, args: &RunArgs) -> Result<ExitCo
 
 /// Runs the searches, if the scenario has any, and then the cases that they end with.
 fn search_and_run(
-    request: &Request,
+    request: &LoadRequest,
     start: &Pipeline,
-    runner: &mut Runner,
+    runner: &mut TrialRunner,
     writer: &mut ResultsWriter,
-) -> Result<ExitCode, Stop> {
+) -> Result<ExitCode, StopReason> {
     let load = |edits: &Edits| Ok(request.load_with(edits)?);
     let assess = |step: &Pipeline, edits: &Edits| step.assess(&mut runner.for_step(step, edits)?);
     let Some(outcome) = start.search(&request.edits, load, assess)? else {
-        return run_whole(start, runner, writer);
+        return run_to_completion(start, runner, writer);
     };
 
     let pipeline = start.for_step(&outcome.scenario);
-    run_whole(
+    run_to_completion(
         &pipeline,
         &mut runner.for_step(&pipeline, &outcome.edits)?,
         writer,
     )
 }
 
-fn run_whole(
+fn run_to_completion(
     pipeline: &Pipeline,
-    runner: &mut Runner,
+    runner: &mut TrialRunner,
     writer: &mut ResultsWriter,
-) -> Result<ExitCode, Stop> {
-    let allotment = pipeline.allot(runner)?;
+) -> Result<ExitCode, StopReason> {
+    let allotment = pipeline.run_rounds(runner)?;
     runner.live_table = None;
     runner.progress.finish();
 
@@ -245,15 +254,15 @@ fn run_whole(
 }
 
 /// Ends a run without results. Its journal stays if it has any trials.
-fn end_early(stop: Stop, runner: &Runner) -> Result<ExitCode, CliError> {
+fn end_early(stop: StopReason, runner: &TrialRunner) -> Result<ExitCode, CliError> {
     if runner.journal.trial_count() == 0 {
         // An empty journal that stays behind does no harm.
         let _ = runner.journal.remove();
     }
 
     match stop {
-        Stop::Failed(error) => Err(error),
-        Stop::Interrupted => {
+        StopReason::Failed(error) => Err(error),
+        StopReason::Interrupted => {
             report_interruption(runner);
             let code = runner.signals.exit_code();
             Ok(code.map_or(ExitCode::FAILURE, ExitCode::from))
@@ -261,7 +270,7 @@ fn end_early(stop: Stop, runner: &Runner) -> Result<ExitCode, CliError> {
     }
 }
 
-fn report_interruption(runner: &Runner) {
+fn report_interruption(runner: &TrialRunner) {
     let journal = &runner.journal;
     if journal.trial_count() == 0 {
         print_message("interrupted before the first trial finished; no results written");
@@ -270,13 +279,13 @@ fn report_interruption(runner: &Runner) {
 
     let mut message = format!(
         "interrupted: {} saved in {}; rerun the command to resume",
-        runner.saved_count(),
+        runner.format_saved_count(),
         display_path(&journal.path())
     );
     if journal.header().shard.is_none() {
-        let folder = rerun::quote(&journal.folder().display().to_string());
+        let dir = rerun::quote(&journal.dir().display().to_string());
         message.push_str(&format!(
-            "\n  = help: for the results so far: edgelag report {folder}"
+            "\n  = help: for the results so far: edgelag report {dir}"
         ));
     }
     print_message(&message);

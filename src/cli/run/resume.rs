@@ -8,44 +8,44 @@ use edgelag_scenario::text::escape;
 use super::journal::{Journal, JournalHeader, OpenedJournal, invalid_journal};
 use crate::args::Shard;
 use crate::failure::CliError;
-use crate::folder::{Directory, ForeignFiles, JOURNAL};
 use crate::output::{display_path, pluralize};
+use crate::results_dir::{Directory, ForeignFiles, JOURNAL};
 
 /// Opens the saved trials of the run that `header` describes, or creates an empty journal.
 pub(super) fn open_journal(
-    folder: &Directory,
+    dir: &Directory,
     header: JournalHeader,
     foreign_files: ForeignFiles,
 ) -> Result<Journal, CliError> {
-    let io_error = &CliError::on_path("opening", folder.path().join(JOURNAL));
+    let io_error = &CliError::on_path("opening", dir.path().join(JOURNAL));
 
-    match Journal::open_to_write(folder).map_err(io_error)? {
-        OpenedJournal::Invalid if foreign_files == ForeignFiles::Refuse => {
-            return Err(invalid_journal(folder, "or replace it with --force"));
+    match Journal::open_for_append(dir).map_err(io_error)? {
+        OpenedJournal::Invalid if foreign_files == ForeignFiles::Reject => {
+            return Err(invalid_journal(dir, "or replace it with --force"));
         }
-        OpenedJournal::Invalid | OpenedJournal::Nothing => {}
-        OpenedJournal::Trials(journal) => {
-            let Some(difference) = difference(journal.header(), &header) else {
+        OpenedJournal::Invalid | OpenedJournal::Missing => {}
+        OpenedJournal::Valid(journal) => {
+            let Some(difference) = describe_mismatch(journal.header(), &header) else {
                 return Ok(*journal);
             };
-            let is_protected = journal.trial_count() > 0 && foreign_files == ForeignFiles::Refuse;
+            let is_protected = journal.trial_count() > 0 && foreign_files == ForeignFiles::Reject;
             if is_protected || journal.header().shard.is_some() {
                 return Err(conflict_error(&journal, &header, &difference));
             }
         }
     }
 
-    Journal::create(folder, header).map_err(io_error)
+    Journal::create(dir, header).map_err(io_error)
 }
 
 /// Why saved trials are of no use for the requested run; `None` if they are.
-fn difference(saved: &JournalHeader, requested: &JournalHeader) -> Option<String> {
+fn describe_mismatch(saved: &JournalHeader, requested: &JournalHeader) -> Option<String> {
     if saved.version != requested.version {
         return Some(format!("from edgelag {}", escape(&saved.version)));
     }
     // The only shard of a run has all its trials.
-    let part = |header: &JournalHeader| header.shard.filter(|shard| shard.count > 1);
-    if part(saved) != part(requested) {
+    let effective_shard = |header: &JournalHeader| header.shard.filter(|shard| shard.count > 1);
+    if effective_shard(saved) != effective_shard(requested) {
         return Some(match saved.shard {
             Some(Shard { number, count }) => format!("from shard {number} of {count}"),
             None => "from an unsharded run".to_owned(),

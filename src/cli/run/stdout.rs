@@ -5,36 +5,36 @@ use std::process::ExitCode;
 
 use edgelag_api::ResultsDocument;
 use edgelag_experiment::Status;
-use edgelag_report::{Bundle, Extent, Fact, PAGE};
+use edgelag_report::{Bundle, PAGE, SetupLine, Verbosity};
 
 use crate::args::{OutputArgs, ResultFormat};
 use crate::failure::{CliError, FAILED, INCONCLUSIVE};
 use crate::output::{display_path, print_document, print_json, print_message};
 
 /// The run summary in the requested format.
-pub(crate) struct Printout {
+pub(crate) struct RenderedSummary {
     format: ResultFormat,
     text: String,
     /// Whether any case passes the thresholds; `None` without thresholds.
-    outcome: Option<Status>,
+    verdict: Option<Status>,
     is_partial: bool,
 }
 
-impl Printout {
+impl RenderedSummary {
     /// `folder` is where the results are written.
-    pub(crate) fn new(args: &OutputArgs, bundle: &Bundle, folder: &Path) -> Printout {
+    pub(crate) fn new(args: &OutputArgs, bundle: &Bundle, results_dir: &Path) -> RenderedSummary {
         let decision = bundle.decision();
-        let extent = if args.verbose {
-            Extent::Everything
+        let verbosity = if args.verbose {
+            Verbosity::Everything
         } else {
-            Extent::Usual
+            Verbosity::Normal
         };
 
         let text = match args.format {
             ResultFormat::Human if args.quiet => String::new(),
             ResultFormat::Human => {
-                let report = Fact::new("Report", display_path(&folder.join(PAGE)));
-                bundle.summary(&decision, extent).to_text(&[report])
+                let report = SetupLine::new("Report", display_path(&results_dir.join(PAGE)));
+                bundle.summary(&decision, verbosity).to_text(&[report])
             }
             ResultFormat::Json => {
                 let json = serde_json::to_string_pretty(&ResultsDocument::new(bundle));
@@ -42,20 +42,20 @@ impl Printout {
             }
             ResultFormat::Junit => bundle.junit(&decision),
             ResultFormat::Markdown => bundle
-                .summary(&decision, extent)
+                .summary(&decision, verbosity)
                 .to_markdown(bundle.warnings),
         };
-        Printout {
+        RenderedSummary {
             format: args.format,
             text,
-            outcome: decision.outcome,
+            verdict: decision.verdict,
             is_partial: bundle.partial,
         }
     }
 
     /// Prints the summary, and returns the exit code that goes with it.
     pub(crate) fn print(&self) -> Result<ExitCode, CliError> {
-        if self.format == ResultFormat::Junit && self.outcome.is_none() && !self.is_partial {
+        if self.format == ResultFormat::Junit && self.verdict.is_none() && !self.is_partial {
             print_message(
                 "note: the scenario has no thresholds, so the report has no tests that can fail",
             );
@@ -67,7 +67,7 @@ impl Printout {
             }
         }
 
-        Ok(match self.outcome {
+        Ok(match self.verdict {
             None | Some(Status::Pass) => ExitCode::SUCCESS,
             Some(Status::Fail) => ExitCode::from(FAILED),
             Some(Status::Inconclusive) => ExitCode::from(INCONCLUSIVE),

@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use edgelag_api::Edits;
 use edgelag_api::pipeline::{Pipeline, TrialStore};
-use edgelag_experiment::{Plan, TrialId, each_trial};
+use edgelag_experiment::{TrialId, TrialPlan, for_each_trial};
 use edgelag_model::case::Case;
 use edgelag_sim::OnProgress;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 
 use super::executor;
 use super::journal::{Journal, encode_entry};
@@ -22,14 +22,14 @@ use crate::failure::CliError;
 use crate::output::{display_path, pluralize};
 use crate::progress::{LiveTable, Progress};
 use crate::signals::Signals;
-use crate::source::check_traces_of;
+use crate::source::check_case_traces;
 
 /// The time between disk flushes: work that a power failure can lose.
-const SYNC_EVERY: Duration = Duration::from_secs(2);
+const SYNC_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Who simulates the trials.
 #[derive(Clone, Copy)]
-pub(super) enum Simulator {
+pub(super) enum TrialBackend {
     /// This number of threads of this process.
     Threads(usize),
     /// The caller of this process, see [`executor`].
@@ -37,37 +37,37 @@ pub(super) enum Simulator {
 }
 
 /// Why a run ends early.
-pub(super) enum Stop {
+pub(super) enum StopReason {
     /// A signal has arrived, or the memory is exhausted.
     Interrupted,
     Failed(CliError),
 }
 
-impl From<CliError> for Stop {
-    fn from(error: CliError) -> Stop {
-        Stop::Failed(error)
+impl From<CliError> for StopReason {
+    fn from(error: CliError) -> StopReason {
+        StopReason::Failed(error)
     }
 }
 
-impl From<edgelag_api::Error> for Stop {
-    fn from(error: edgelag_api::Error) -> Stop {
-        Stop::Failed(error.into())
+impl From<edgelag_api::Error> for StopReason {
+    fn from(error: edgelag_api::Error) -> StopReason {
+        StopReason::Failed(error.into())
     }
 }
 
 /// The trials of a run in its journal.
-pub(super) struct Runner<'a> {
-    pub(super) plan: Plan<'a>,
+pub(super) struct TrialRunner<'a> {
+    pub(super) plan: TrialPlan<'a>,
     pub(super) journal: &'a mut Journal,
-    pub(super) simulator: Simulator,
+    pub(super) backend: TrialBackend,
     pub(super) signals: &'a Signals,
     pub(super) progress: &'a Progress,
     pub(super) live_table: Option<LiveTable<'a>>,
 }
 
-impl Runner<'_> {
+impl TrialRunner<'_> {
     /// How many trials are saved: `3 of 10 trials`.
-    pub(super) fn saved_count(&self) -> String {
+    pub(super) fn format_saved_count(&self) -> String {
         let saved = self.journal.trial_count();
         let is_fixed = |case: &Case| case.rounds.fixed_trials().is_some();
         if self.journal.header().is_search || !self.plan.cases.iter().all(is_fixed) {
@@ -82,58 +82,58 @@ impl Runner<'_> {
         &'s mut self,
         step: &Pipeline<'s>,
         edits: &Edits,
-    ) -> Result<Runner<'s>, CliError> {
+    ) -> Result<TrialRunner<'s>, CliError> {
         self.journal.set_cases(step.scenario(), edits);
-        if let Simulator::Executor = self.simulator {
+        if let TrialBackend::Executor = self.backend {
             executor::send_plan(self.journal.header())?;
         }
 
-        Ok(Runner {
+        Ok(TrialRunner {
             plan: step.plan(),
             journal: self.journal,
-            simulator: self.simulator,
+            backend: self.backend,
             signals: self.signals,
             progress: self.progress,
             live_table: LiveTable::new(self.progress, &step.plan()),
         })
     }
 
-    pub(super) fn check_signals(&self) -> Result<(), Stop> {
+    pub(super) fn check_signals(&self) -> Result<(), StopReason> {
         match self.signals.exit_code() {
-            Some(_) => Err(Stop::Interrupted),
+            Some(_) => Err(StopReason::Interrupted),
             None => Ok(()),
         }
     }
 }
 
-impl TrialStore for Runner<'_> {
-    type Error = Stop;
+impl TrialStore for TrialRunner<'_> {
+    type Error = StopReason;
 
-    fn run_missing(&mut self, trials: &[TrialId]) -> Result<(), Stop> {
+    fn run_missing(&mut self, trials: &[TrialId]) -> Result<(), StopReason> {
         let mut missing = trials.to_vec();
         missing.retain(|&trial| !self.journal.has(trial));
-        self.progress.begin_round(missing.len());
+        self.progress.start_round(missing.len());
 
         let index = self.journal.index().clone();
         let writer = TrialWriter::new(self.journal);
         let on_progress = |fraction: f64| {
-            self.progress.add(fraction);
+            self.progress.advance(fraction);
             // Only the start of a trial asks the writer, whose lock may be held by a slow disk.
             let is_start = fraction == 0.0;
             self.signals.exit_code().is_none() && !(is_start && writer.has_failed())
         };
 
-        match self.simulator {
-            Simulator::Executor => {
+        match self.backend {
+            TrialBackend::Executor => {
                 let save = |trial, entry: &[u8]| writer.save(trial, entry);
                 executor::request(&index, &missing, &on_progress, &save)
                     .map_err(|error| CliError::io("running trials on the executor", &error))?;
             }
-            Simulator::Threads(threads) => {
-                let save = |trial, observations| {
-                    writer.save(trial, &encode_entry(&index, trial, &observations));
+            TrialBackend::Threads(threads) => {
+                let save = |trial, result| {
+                    writer.save(trial, &encode_entry(&index, trial, &result));
                     if let Some(table) = &self.live_table {
-                        table.add(trial, observations);
+                        table.record(trial, result);
                     }
                 };
                 simulate(&self.plan, &missing, threads, &on_progress, &save)?;
@@ -142,11 +142,11 @@ impl TrialStore for Runner<'_> {
 
         if let Err(error) = writer.finish() {
             let path = display_path(&self.journal.path());
-            let action = format!("writing {path} ({} saved)", self.saved_count());
+            let action = format!("writing {path} ({} saved)", self.format_saved_count());
             return Err(CliError::io(action, &error).into());
         }
         for case in self.plan.cases {
-            check_traces_of(case)?;
+            check_case_traces(case)?;
         }
         self.check_signals()
     }
@@ -155,7 +155,7 @@ impl TrialStore for Runner<'_> {
         self.journal.has(trial)
     }
 
-    fn read(&self, trial: TrialId) -> Result<Observations, Stop> {
+    fn read(&self, trial: TrialId) -> Result<TrialResult, StopReason> {
         self.check_signals()?;
         Ok(self.journal.read(trial, &self.plan.cases[trial.case])?)
     }
@@ -163,19 +163,19 @@ impl TrialStore for Runner<'_> {
 
 /// Runs trials in this process, and passes each one to `save`.
 pub(super) fn simulate(
-    plan: &Plan,
+    plan: &TrialPlan,
     trials: &[TrialId],
     threads: usize,
     on_progress: &OnProgress,
-    save: &(dyn Fn(TrialId, Observations) + Sync),
+    save: &(dyn Fn(TrialId, TrialResult) + Sync),
 ) -> Result<(), CliError> {
-    let save_if_valid = |trial: TrialId, observations| {
+    let save_if_valid = |trial: TrialId, result| {
         // The results of a trace that has changed belong to another case.
-        if check_traces_of(&plan.cases[trial.case]).is_ok() {
-            save(trial, observations);
+        if check_case_traces(&plan.cases[trial.case]).is_ok() {
+            save(trial, result);
         }
     };
-    each_trial(plan, trials, threads, on_progress, &save_if_valid).map_err(CliError::from_run)
+    for_each_trial(plan, trials, threads, on_progress, &save_if_valid).map_err(CliError::from_run)
 }
 
 /// Saves the trials that several threads finish.
@@ -207,8 +207,8 @@ impl<'j> TrialWriter<'j> {
             return;
         }
 
-        state.result = state.journal.add(trial, entry);
-        if state.result.is_ok() && state.last_sync.elapsed() > SYNC_EVERY {
+        state.result = state.journal.append(trial, entry);
+        if state.result.is_ok() && state.last_sync.elapsed() > SYNC_INTERVAL {
             state.result = state.journal.sync();
             state.last_sync = Instant::now();
         }

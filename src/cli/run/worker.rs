@@ -39,8 +39,8 @@ pub(crate) fn worker(args: &ExecutionArgs) -> Result<ExitCode, CliError> {
 
     let write_error = OnceLock::new();
     let on_progress = |_| signals.exit_code().is_none() && write_error.get().is_none();
-    let save = |trial, observations| {
-        if let Err(error) = send(&encode_entry(&task.index, trial, &observations)) {
+    let save = |trial, result| {
+        if let Err(error) = send(&encode_entry(&task.index, trial, &result)) {
             write_error.get_or_init(|| error);
         }
     };
@@ -71,8 +71,8 @@ impl Task {
         let index = TrialIndex::new(&header);
 
         let mut trials = Vec::new();
-        for word in line.split_whitespace() {
-            let (case, trial) = word.split_once(':')?;
+        for pair in line.split_whitespace() {
+            let (case, trial) = pair.split_once(':')?;
             let id = TrialId {
                 case: case.parse().ok()?,
                 trial: trial.parse().ok()?,

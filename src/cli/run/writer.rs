@@ -3,44 +3,44 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use edgelag_api::pipeline::{Allotment, Detail, Pipeline, TrialStore};
+use edgelag_api::pipeline::{CompletedTrials, Pipeline, ResultDetail, TrialStore};
 use edgelag_report::{Bundle, ResultFile};
 
-use super::stdout::Printout;
+use super::stdout::RenderedSummary;
 use crate::args::OutputArgs;
 use crate::failure::CliError;
-use crate::folder::ResultsFolder;
+use crate::results_dir::ResultsDir;
 use crate::signals::Signals;
-use crate::source::Loaded;
+use crate::source::LoadedScenario;
 
 /// The locked folder for the results of a scenario.
 pub(crate) struct ResultsWriter<'a> {
-    loaded: &'a Loaded,
+    loaded: &'a LoadedScenario,
     pub(crate) args: &'a OutputArgs,
     /// The command that reproduces the run.
     command: String,
-    pub(crate) folder: ResultsFolder,
+    pub(crate) dir: ResultsDir,
 }
 
 /// Everything that a run puts out.
-struct Rendered {
+struct RenderedOutput {
     files: Vec<ResultFile>,
     manifest: Vec<u8>,
-    printout: Printout,
+    summary: RenderedSummary,
 }
 
 impl<'a> ResultsWriter<'a> {
     pub(crate) fn open(
-        loaded: &'a Loaded,
+        loaded: &'a LoadedScenario,
         command: String,
         args: &'a OutputArgs,
-        folder: &Path,
+        dir: &Path,
     ) -> Result<Self, CliError> {
         Ok(ResultsWriter {
             loaded,
             args,
             command,
-            folder: args.open(folder)?,
+            dir: args.open(dir)?,
         })
     }
 
@@ -51,35 +51,35 @@ impl<'a> ResultsWriter<'a> {
     pub(crate) fn write<S: TrialStore<Error: From<CliError>>>(
         &mut self,
         pipeline: &Pipeline,
-        allotment: &Allotment,
+        completed_trials: &CompletedTrials,
         store: &S,
         signals: &Signals,
         on_signal: impl Fn() + Sync,
     ) -> Result<ExitCode, S::Error> {
         let before_exit = || {
-            self.folder.remove_lock_file();
+            self.dir.remove_lock_file();
             on_signal();
         };
-        let render = || self.render(pipeline, allotment, store);
-        let rendered = signals.exit_on_signal_during(render, before_exit)??;
+        let render = || self.render(pipeline, completed_trials, store);
+        let output = signals.exit_on_signal_during(render, before_exit)??;
 
-        self.folder.replace(&rendered.files, &rendered.manifest)?;
-        Ok(rendered.printout.print()?)
+        self.dir.replace(&output.files, &output.manifest)?;
+        Ok(output.summary.print()?)
     }
 
     /// Computes everything in memory.
     fn render<S: TrialStore<Error: From<CliError>>>(
         &self,
         pipeline: &Pipeline,
-        allotment: &Allotment,
+        completed_trials: &CompletedTrials,
         store: &S,
-    ) -> Result<Rendered, S::Error> {
+    ) -> Result<RenderedOutput, S::Error> {
         let detail = if self.args.each_trial {
-            Detail::EachTrial
+            ResultDetail::EachTrial
         } else {
-            Detail::Estimates
+            ResultDetail::Estimates
         };
-        let findings = pipeline.findings(allotment, store, detail)?;
+        let findings = pipeline.aggregate(completed_trials, store, detail)?;
 
         let inputs = self.loaded.stored_inputs()?;
         let bundle = Bundle {
@@ -89,10 +89,10 @@ impl<'a> ResultsWriter<'a> {
             command: &self.command,
             ..findings.bundle(pipeline.scenario())
         };
-        let (files, manifest) = pipeline.on_threads(|| findings.files(&bundle, self.args.png));
+        let (files, manifest) = pipeline.in_pool(|| findings.files(&bundle, self.args.png));
 
-        Ok(Rendered {
-            printout: Printout::new(self.args, &bundle, self.folder.directory().path()),
+        Ok(RenderedOutput {
+            summary: RenderedSummary::new(self.args, &bundle, self.dir.directory().path()),
             files,
             manifest,
         })

@@ -32,7 +32,7 @@ impl InputFile {
         }
     }
 
-    pub(super) fn of_variant(self, variant: &str) -> InputFile {
+    pub(super) fn with_variant(self, variant: &str) -> InputFile {
         InputFile {
             variant: Some(variant.to_owned()),
             ..self
@@ -44,7 +44,7 @@ impl InputFile {
     }
 
     /// What `run.json` stores of the file.
-    pub(super) fn for_manifest(&self) -> Result<ScenarioInput, CliError> {
+    pub(super) fn to_manifest_entry(&self) -> Result<ScenarioInput, CliError> {
         let content = InputContent::new(&self.path.display().to_string(), &self.content)
             .map_err(|error| self.read_error(&error))?;
         Ok(ScenarioInput {
@@ -65,11 +65,11 @@ pub(super) fn open_input(
         InputContent::File { path, .. } => Path::new(path),
     };
 
-    let shown = display_path(path);
+    let path_text = display_path(path);
     let file = input::open_source(path, io_failure)
-        .map_err(|reason| format!("{shown}: {reason}; it is too large for run.json"))?;
+        .map_err(|reason| format!("{path_text}: {reason}; it is too large for run.json"))?;
     if !content.matches(&file).map_err(|error| error.to_string())? {
-        return Err(format!("{shown} has changed since the run"));
+        return Err(format!("{path_text} has changed since the run"));
     }
     Ok(file)
 }

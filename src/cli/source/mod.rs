@@ -1,8 +1,8 @@
 //! Loads scenarios from files, presets and standard input, with the changes of the command line.
 
 mod files;
+mod input_scenario;
 pub(crate) mod rerun;
-mod subject;
 mod text;
 
 use edgelag_api::Edits;
@@ -10,7 +10,7 @@ use edgelag_model::case::Case;
 use edgelag_report::ScenarioInput;
 use edgelag_scenario::text::{LoadError, Severity, escape};
 use edgelag_scenario::{
-    Occasion, Scenario, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
+    Scenario, SourceText, WarningMode, WorkloadPolicy, is_scenario_file, load, load_side_by_side,
     merged_toml_with_sources,
 };
 
@@ -19,12 +19,12 @@ use crate::failure::CliError;
 use crate::terminal::{message_width, write_message};
 
 pub use files::InputFile;
-pub use subject::Subject;
-pub use text::Source;
+pub use input_scenario::InputScenario;
+pub use text::ScenarioSource;
 pub(crate) use text::find_preset;
 
 /// A scenario and the name of its results.
-pub struct Loaded {
+pub struct LoadedScenario {
     pub name: String,
     pub scenario: Scenario,
     pub(crate) warnings: Vec<String>,
@@ -33,11 +33,11 @@ pub struct Loaded {
     pub files: Vec<InputFile>,
 }
 
-impl Loaded {
+impl LoadedScenario {
     /// Prints the notes of the scenario, and the warnings that a summary would not repeat.
-    fn new(name: String, scenario: Scenario, mut files: Vec<InputFile>) -> Loaded {
+    fn new(name: String, scenario: Scenario, mut files: Vec<InputFile>) -> LoadedScenario {
         let mut warnings = Vec::new();
-        for notice in scenario.notices(Occasion::Run) {
+        for notice in scenario.notices(WarningMode::Run) {
             write_message(&notice.render_for_terminal(message_width()));
             if notice.severity == Severity::Warning {
                 warnings.push(notice.message().to_owned());
@@ -45,7 +45,7 @@ impl Loaded {
         }
 
         files.retain(|file| !is_scenario_file(&file.name));
-        Loaded {
+        LoadedScenario {
             name,
             scenario,
             warnings,
@@ -54,8 +54,8 @@ impl Loaded {
     }
 
     /// Prints the other warnings, for commands that print no summary.
-    pub(crate) fn with_remaining_warnings(self) -> Loaded {
-        for notice in self.scenario.notices(Occasion::Check) {
+    pub(crate) fn with_remaining_warnings(self) -> LoadedScenario {
+        for notice in self.scenario.notices(WarningMode::Check) {
             let is_new = self
                 .warnings
                 .iter()
@@ -69,7 +69,10 @@ impl Loaded {
 
     /// What `run.json` stores of the files that the scenario names.
     pub(crate) fn stored_inputs(&self) -> Result<Vec<ScenarioInput>, CliError> {
-        self.files.iter().map(InputFile::for_manifest).collect()
+        self.files
+            .iter()
+            .map(InputFile::to_manifest_entry)
+            .collect()
     }
 }
 
@@ -77,46 +80,46 @@ impl Loaded {
 ///
 /// # Errors
 /// The scenario cannot be read, or is invalid with these settings.
-pub fn scenario(args: &ScenarioArgs) -> Result<Loaded, CliError> {
-    Source::read(&args.scenario)?.load(&args.edits)
+pub fn scenario(args: &ScenarioArgs) -> Result<LoadedScenario, CliError> {
+    ScenarioSource::read(&args.scenario)?.load(&args.edits)
 }
 
 /// Loads several texts as the variants of a comparison, and applies the settings to each.
 fn load_variants(
-    sources: &[Source],
+    sources: &[ScenarioSource],
     edits: &OverrideArgs,
-    workloads: Workloads,
-) -> Result<Loaded, CliError> {
-    load_several(sources, &edits.to_edits(), workloads).map(Loaded::with_remaining_warnings)
+    workloads: WorkloadPolicy,
+) -> Result<LoadedScenario, CliError> {
+    load_many(sources, &edits.to_edits(), workloads).map(LoadedScenario::with_remaining_warnings)
 }
 
-impl Source {
+impl ScenarioSource {
     /// Parses the scenario and applies settings.
-    pub(crate) fn load(&self, edits: &OverrideArgs) -> Result<Loaded, CliError> {
-        load_one(self, &edits.to_edits()).map(Loaded::with_remaining_warnings)
+    pub(crate) fn load(&self, edits: &OverrideArgs) -> Result<LoadedScenario, CliError> {
+        load_one(self, &edits.to_edits()).map(LoadedScenario::with_remaining_warnings)
     }
 
     /// Loads a scenario that edgelag has changed: its warnings say nothing to the user.
     ///
     /// # Errors
     /// The edited scenario is invalid.
-    pub fn load_changed(&self, edits: &OverrideArgs) -> Result<Scenario, CliError> {
-        load_quietly(self, &edits.to_edits())
+    pub fn load_quietly(&self, edits: &OverrideArgs) -> Result<Scenario, CliError> {
+        load_one_quietly(self, &edits.to_edits())
     }
 }
 
 /// Everything from which the cases of a run follow.
-pub(crate) struct Request {
+pub(crate) struct LoadRequest {
     /// One scenario, or several that are compared side by side.
-    pub(crate) sources: Vec<Source>,
+    pub(crate) sources: Vec<ScenarioSource>,
     pub(crate) edits: Edits,
     /// Whether scenarios side by side may have different workloads.
-    pub(crate) workloads: Workloads,
+    pub(crate) workloads: WorkloadPolicy,
 }
 
-impl Request {
+impl LoadRequest {
     /// Reads the texts of the scenarios.
-    pub(crate) fn new(args: &CasesArgs) -> Result<Request, CliError> {
+    pub(crate) fn new(args: &CasesArgs) -> Result<LoadRequest, CliError> {
         let paths = &args.scenarios;
         let mut edits = args.edits();
         if paths.len() > 1 && !edits.on.is_empty() {
@@ -126,73 +129,73 @@ impl Request {
         }
         let sources = paths
             .iter()
-            .map(|path| Source::read(path))
+            .map(|path| ScenarioSource::read(path))
             .collect::<Result<Vec<_>, _>>()?;
 
         // A scenario names files relative to its own folder, but the command line relative to the
         // current one.
         for system in &mut edits.on {
-            if is_scenario_file(system) && !sources[0].is_in_current_folder() {
+            if is_scenario_file(system) && !sources[0].is_in_current_dir() {
                 let path = std::path::absolute(&*system)
                     .map_err(|error| CliError::io("finding the current folder", &error))?;
                 *system = path.display().to_string();
             }
         }
 
-        Ok(Request {
+        Ok(LoadRequest {
             sources,
             edits,
-            workloads: args.workloads(),
+            workloads: args.workload_policy(),
         })
     }
 
     /// Loads the cases, and prints their warnings and notes.
-    pub(crate) fn load(&self) -> Result<Loaded, CliError> {
+    pub(crate) fn load(&self) -> Result<LoadedScenario, CliError> {
         match &self.sources[..] {
             [source] => load_one(source, &self.edits),
-            several => load_several(several, &self.edits, self.workloads),
+            sources => load_many(sources, &self.edits, self.workloads),
         }
     }
 
     /// Loads the cases with other edits, without printing anything.
     pub(crate) fn load_with(&self, edits: &Edits) -> Result<Scenario, CliError> {
         match &self.sources[..] {
-            [source] => load_quietly(source, edits),
-            several => load_several_quietly(several, edits, self.workloads),
+            [source] => load_one_quietly(source, edits),
+            sources => load_many_quietly(sources, edits, self.workloads),
         }
     }
 
     /// The merged scenarios, each value with its source.
-    pub(crate) fn resolved(&self) -> Result<String, CliError> {
+    pub(crate) fn annotated_toml(&self) -> Result<String, CliError> {
         let settings = self.edits.settings();
         let mut texts = Vec::new();
         for source in &self.sources {
             let open = |name: &str| source.open_file(name);
             let text = merged_toml_with_sources(&source.origin, &source.bytes, &settings, &open);
-            texts.push(text.map_err(|errors| load_failure(&errors, &self.sources))?);
+            texts.push(text.map_err(|errors| load_error(&errors, &self.sources))?);
         }
         Ok(texts.join("\n"))
     }
 }
 
-fn load_one(source: &Source, edits: &Edits) -> Result<Loaded, CliError> {
-    let scenario = load_quietly(source, edits)?;
+fn load_one(source: &ScenarioSource, edits: &Edits) -> Result<LoadedScenario, CliError> {
+    let scenario = load_one_quietly(source, edits)?;
     let name = edits.results_name(&source.name);
-    Ok(Loaded::new(name, scenario, source.opened_files()))
+    Ok(LoadedScenario::new(name, scenario, source.opened_files()))
 }
 
-fn load_quietly(source: &Source, edits: &Edits) -> Result<Scenario, CliError> {
+fn load_one_quietly(source: &ScenarioSource, edits: &Edits) -> Result<Scenario, CliError> {
     let open = |name: &str| source.open_file(name);
     load(&source.origin, &source.bytes, &edits.settings(), &open)
-        .map_err(|errors| load_failure(&errors, std::slice::from_ref(source)))
+        .map_err(|errors| load_error(&errors, std::slice::from_ref(source)))
 }
 
-fn load_several_quietly(
-    sources: &[Source],
+fn load_many_quietly(
+    sources: &[ScenarioSource],
     edits: &Edits,
-    workloads: Workloads,
+    workloads: WorkloadPolicy,
 ) -> Result<Scenario, CliError> {
-    let names = distinct_names(sources);
+    let names = unique_names(sources);
     let openers: Vec<_> = sources
         .iter()
         .map(|source| |name: &str| source.open_file(name))
@@ -208,16 +211,16 @@ fn load_several_quietly(
         });
     }
     load_side_by_side(&texts, &edits.settings(), workloads)
-        .map_err(|errors| load_failure(&errors, sources))
+        .map_err(|errors| load_error(&errors, sources))
 }
 
-fn load_several(
-    sources: &[Source],
+fn load_many(
+    sources: &[ScenarioSource],
     edits: &Edits,
-    workloads: Workloads,
-) -> Result<Loaded, CliError> {
-    let scenario = load_several_quietly(sources, edits, workloads)?;
-    let names = distinct_names(sources);
+    workloads: WorkloadPolicy,
+) -> Result<LoadedScenario, CliError> {
+    let scenario = load_many_quietly(sources, edits, workloads)?;
+    let names = unique_names(sources);
 
     let mut files = Vec::new();
     for (source, name) in sources.iter().zip(&names) {
@@ -225,21 +228,21 @@ fn load_several(
         let varied_prefix = format!("{name} ");
         for variant in &scenario.variants {
             if variant.name == *name || variant.name.starts_with(&varied_prefix) {
-                let of_variant = source
+                let variant_files = source
                     .opened_files()
                     .into_iter()
-                    .map(|file| file.of_variant(&variant.name));
-                files.extend(of_variant);
+                    .map(|file| file.with_variant(&variant.name));
+                files.extend(variant_files);
             }
         }
     }
 
     let name = edits.results_name(&comparison_name(&names));
-    Ok(Loaded::new(name, scenario, files))
+    Ok(LoadedScenario::new(name, scenario, files))
 }
 
 /// The names of the scenarios. Equal ones are numbered: `kv`, `kv-2`.
-fn distinct_names(sources: &[Source]) -> Vec<String> {
+fn unique_names(sources: &[ScenarioSource]) -> Vec<String> {
     let mut names = Vec::new();
     for source in sources {
         let mut name = source.name.clone();
@@ -254,22 +257,22 @@ fn distinct_names(sources: &[Source]) -> Vec<String> {
 }
 
 /// The most scenarios that the name of a comparison lists.
-const NAMED_SCENARIOS: usize = 3;
+const MAX_LISTED_SCENARIOS: usize = 3;
 
 fn comparison_name(names: &[String]) -> String {
-    match names.split_at_checked(NAMED_SCENARIOS) {
-        Some((named, others)) if !others.is_empty() => {
-            format!("{}-and-{}-more", named.join("-vs-"), others.len())
+    match names.split_at_checked(MAX_LISTED_SCENARIOS) {
+        Some((head, rest)) if !rest.is_empty() => {
+            format!("{}-and-{}-more", head.join("-vs-"), rest.len())
         }
         _ => names.join("-vs-"),
     }
 }
 
 /// An invalid scenario is a user error, unless reading a file failed.
-fn load_failure(errors: &LoadError, sources: &[Source]) -> CliError {
+fn load_error(errors: &LoadError, sources: &[ScenarioSource]) -> CliError {
     let rendered = errors.render_for_terminal(message_width());
     let message = format!("{}\n", rendered.trim_end());
-    if sources.iter().any(Source::has_io_failure) {
+    if sources.iter().any(ScenarioSource::has_io_failure) {
         CliError::Io(message)
     } else {
         CliError::User(message)
@@ -281,13 +284,13 @@ fn load_failure(errors: &LoadError, sources: &[Source]) -> CliError {
 /// # Errors
 /// A trace file changed or became unreadable during the run.
 pub fn check_traces(scenario: &Scenario) -> Result<(), CliError> {
-    scenario.cases.iter().try_for_each(check_traces_of)
+    scenario.cases.iter().try_for_each(check_case_traces)
 }
 
 /// Checks that no trace of one case has changed since it was loaded.
-pub(crate) fn check_traces_of(case: &Case) -> Result<(), CliError> {
-    for population in &case.populations {
-        if let Some(trace) = &population.trace
+pub(crate) fn check_case_traces(case: &Case) -> Result<(), CliError> {
+    for client_group in &case.client_groups {
+        if let Some(trace) = &client_group.trace
             && let Some(reason) = trace.read_error()
         {
             let action = format!("replaying {}", escape(&trace.file));

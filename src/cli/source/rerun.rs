@@ -9,7 +9,7 @@ use edgelag_scenario::{Scenario, is_scenario_file};
 /// `edgelag VERB SCENARIOS …` with the edits, the seed and the trials. Contains no details of the
 /// machine.
 pub(crate) fn command(
-    verb: &str,
+    subcommand: &str,
     scenarios: &[impl AsRef<Path>],
     edits: &Edits,
     scenario: &Scenario,
@@ -23,17 +23,17 @@ pub(crate) fn command(
 
     let paths = scenarios.iter().map(AsRef::as_ref);
     let arguments: Vec<String> = paths.map(scenario_argument).collect();
-    edits.command(verb, &arguments, scenario)
+    edits.command(subcommand, &arguments, scenario)
 }
 
 /// The path as given if it is below the current folder, otherwise only the file name. The result
 /// cannot be read as an option, and a file name not as standard input or as a preset.
 fn scenario_argument(path: &Path) -> String {
-    let is_below = path
+    let is_under_cwd = path
         .components()
         .all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
 
-    if is_below {
+    if is_under_cwd {
         let path = path.to_string_lossy();
         if path.starts_with('-') && path != "-" {
             return format!("./{path}");
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_name_is_not_read_as_an_option_or_a_preset() {
+    fn disambiguates_file_names_from_options_and_presets() {
         for (path, argument) in [
             ("a/b.toml", "a/b.toml"),
             ("../a/b.toml", "b.toml"),

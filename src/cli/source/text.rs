@@ -19,7 +19,7 @@ use crate::input::{self, IoFailureFlag};
 use crate::output::display_path;
 
 /// The text of a scenario, before parsing.
-pub struct Source {
+pub struct ScenarioSource {
     /// The name of its results: that of the file without the extension, or that of the preset.
     pub(crate) name: String,
     /// The path as given, or the name of a text in memory.
@@ -27,60 +27,60 @@ pub struct Source {
     pub(crate) bytes: Vec<u8>,
     /// Where the files are that it names. `None` for a text that comes with all its files, and must
     /// not open others.
-    folder: Option<PathBuf>,
+    base_dir: Option<PathBuf>,
     /// The files that are stored with the results from which the text comes; opened instead of
     /// those in the folder.
-    stored: Vec<ScenarioInput>,
+    stored_inputs: Vec<ScenarioInput>,
     /// The files opened so far, by name.
-    opened: Mutex<BTreeMap<String, InputFile>>,
+    file_cache: Mutex<BTreeMap<String, InputFile>>,
     /// Whether reading a named file failed.
     io_failure: IoFailureFlag,
 }
 
-impl Source {
+impl ScenarioSource {
     /// Reads a scenario file or standard input (`-`), without parsing it. `preset:NAME` stands for
     /// the scenario that `edgelag new --on NAME` writes.
     ///
     /// # Errors
     /// The preset is unknown, or the text cannot be read or is too large.
-    pub fn read(path: &Path) -> Result<Source, CliError> {
+    pub fn read(path: &Path) -> Result<ScenarioSource, CliError> {
         let origin = path.display().to_string();
-        let current_folder = Path::new("");
+        let current_dir = Path::new("");
         if origin == "-" {
-            return Ok(Source::in_folder(
+            return Ok(ScenarioSource::in_dir(
                 "stdin",
                 &origin,
                 read_stdin()?,
-                current_folder,
+                current_dir,
             ));
         }
         if let Some(preset) = origin.strip_prefix("preset:") {
             let text = starter_scenario(find_preset(preset)?);
-            return Ok(Source::in_folder(
+            return Ok(ScenarioSource::in_dir(
                 preset,
                 &origin,
                 text.into(),
-                current_folder,
+                current_dir,
             ));
         }
 
         let bytes =
             input::read(path, SCENARIO_BYTES as u64).map_err(|error| read_error(path, &error))?;
         let name = escape(&path.file_stem().unwrap_or_default().to_string_lossy());
-        let folder = path.parent().unwrap_or(current_folder);
-        Ok(Source::in_folder(&name, &origin, bytes, folder))
+        let dir = path.parent().unwrap_or(current_dir);
+        Ok(ScenarioSource::in_dir(&name, &origin, bytes, dir))
     }
 
     /// A text from a results folder, with the files that are stored there.
-    pub(crate) fn for_results(
+    pub(crate) fn from_results(
         name: &str,
         text: &str,
-        folder: &Path,
-        stored: Vec<ScenarioInput>,
-    ) -> Source {
-        Source {
-            stored,
-            ..Source::in_folder(name, name, text.into(), folder)
+        dir: &Path,
+        stored_inputs: Vec<ScenarioInput>,
+    ) -> ScenarioSource {
+        ScenarioSource {
+            stored_inputs,
+            ..ScenarioSource::in_dir(name, name, text.into(), dir)
         }
     }
 
@@ -90,29 +90,29 @@ impl Source {
         origin: &str,
         bytes: Vec<u8>,
         files: Vec<InputFile>,
-    ) -> Source {
+    ) -> ScenarioSource {
         let by_name = files.into_iter().map(|file| (file.name.clone(), file));
-        Source {
+        ScenarioSource {
             name: name.to_owned(),
             origin: origin.to_owned(),
             bytes,
-            folder: None,
-            stored: Vec::new(),
-            opened: Mutex::new(by_name.collect()),
+            base_dir: None,
+            stored_inputs: Vec::new(),
+            file_cache: Mutex::new(by_name.collect()),
             io_failure: IoFailureFlag::default(),
         }
     }
 
-    fn in_folder(name: &str, origin: &str, bytes: Vec<u8>, folder: &Path) -> Source {
-        Source {
-            folder: Some(folder.to_owned()),
-            ..Source::with_files(name, origin, bytes, Vec::new())
+    fn in_dir(name: &str, origin: &str, bytes: Vec<u8>, dir: &Path) -> ScenarioSource {
+        ScenarioSource {
+            base_dir: Some(dir.to_owned()),
+            ..ScenarioSource::with_files(name, origin, bytes, Vec::new())
         }
     }
 
     /// Adds a file that is only in memory.
     pub fn add_file(&mut self, name: String, text: String) {
-        self.stored.push(ScenarioInput {
+        self.stored_inputs.push(ScenarioInput {
             variant: None,
             name,
             content: InputContent::Text(text),
@@ -128,32 +128,32 @@ impl Source {
     /// Opens a file that the scenario names: the stored one, or else one relative to the folder of
     /// the scenario. The error is a reason to show to the user.
     pub(crate) fn open_file(&self, name: &str) -> Result<SourceFile, String> {
-        let mut opened = self.opened();
-        if let Some(file) = opened.get(name) {
+        let mut cache = self.lock_file_cache();
+        if let Some(file) = cache.get(name) {
             return Ok(file.content.clone());
         }
-        let Some(folder) = &self.folder else {
+        let Some(dir) = &self.base_dir else {
             return Err("it is not stored with the trials".to_owned());
         };
 
-        let stored = self.stored.iter().find(|input| input.name == name);
+        let stored = self.stored_inputs.iter().find(|input| input.name == name);
         let stored = stored.map(|input| &input.content);
         let path = match stored {
             Some(InputContent::File { path, .. }) => PathBuf::from(path),
-            _ => folder.join(name),
+            _ => dir.join(name),
         };
         let content = match stored {
             Some(stored) => open_input(stored, &self.io_failure)?,
             None => input::open_source(&path, &self.io_failure)?,
         };
 
-        opened.insert(name.to_owned(), InputFile::new(name, path, content.clone()));
+        cache.insert(name.to_owned(), InputFile::new(name, path, content.clone()));
         Ok(content)
     }
 
     /// The files that the scenario names. If the scenario is invalid, only other scenarios: it may
     /// name private files by mistake.
-    pub fn named_files(&self) -> BTreeMap<String, SourceFile> {
+    pub fn referenced_files(&self) -> BTreeMap<String, SourceFile> {
         let open = |name: &str| self.open_file(name);
         let is_valid = load(&self.origin, &self.bytes, &[], &open).is_ok();
 
@@ -166,19 +166,21 @@ impl Source {
 
     /// The files that have been opened, including other scenarios.
     pub(crate) fn opened_files(&self) -> Vec<InputFile> {
-        self.opened().values().cloned().collect()
+        self.lock_file_cache().values().cloned().collect()
     }
 
-    pub(super) fn is_in_current_folder(&self) -> bool {
-        self.folder.as_deref() == Some(Path::new(""))
+    pub(super) fn is_in_current_dir(&self) -> bool {
+        self.base_dir.as_deref() == Some(Path::new(""))
     }
 
     pub(super) fn has_io_failure(&self) -> bool {
         self.io_failure.is_set()
     }
 
-    fn opened(&self) -> MutexGuard<'_, BTreeMap<String, InputFile>> {
-        self.opened.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_file_cache(&self) -> MutexGuard<'_, BTreeMap<String, InputFile>> {
+        self.file_cache
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -196,21 +198,21 @@ fn read_error(path: &Path, error: &io::Error) -> CliError {
         return CliError::io(action, error);
     }
 
-    let failure = CliError::user(format!("{action}: {error}"));
+    let user_error = CliError::user(format!("{action}: {error}"));
     if error.kind() == ErrorKind::InvalidInput {
-        return failure.with_help("to read from a pipe, use `-` and standard input");
+        return user_error.with_help("to read from a pipe, use `-` and standard input");
     }
 
-    let names_preset = presets()
+    let is_preset_name = presets()
         .iter()
         .any(|preset| Path::new(preset.name) == path);
-    if names_preset {
+    if is_preset_name {
         let name = path.display();
-        return failure.with_help(format!(
+        return user_error.with_help(format!(
             "for an example with this preset, use preset:{name}"
         ));
     }
-    failure
+    user_error
 }
 
 fn read_stdin() -> Result<Vec<u8>, CliError> {

@@ -13,7 +13,7 @@ const COLUMN_GAP: &str = "  ";
 const SENTENCE_INDENT: usize = 2;
 
 /// The marks before the text of list items and the lines of messages.
-const ITEM_MARKS: [&str; 3] = ["- ", "= help: ", "= note: "];
+const ITEM_MARKERS: [&str; 3] = ["- ", "= help: ", "= note: "];
 
 /// Words that stay on the line of the number before them.
 const UNITS: [&str; 15] = [
@@ -31,8 +31,12 @@ pub(super) fn wrap_line(line: &str, width: usize) -> String {
     if display_width(line) <= width {
         return line.to_owned();
     }
-    let indent = hanging_indent(&without_codes(line), width);
-    fill(&unbroken_parts(line.trim_end(), indent), width, indent)
+    let indent = hanging_indent(&strip_ansi(line), width);
+    fill(
+        &split_at_break_points(line.trim_end(), indent),
+        width,
+        indent,
+    )
 }
 
 /// Fills lines with `parts`, which include their trailing spaces. Indents all lines but the first.
@@ -54,7 +58,7 @@ pub(super) fn fill(parts: &[&str], width: usize, indent: usize) -> String {
 
 /// The words of a line. Code in backticks, and a number with its unit or interval, stay together.
 /// The first part extends past `indent`, because an earlier break would gain no room.
-fn unbroken_parts(line: &str, indent: usize) -> Vec<&str> {
+fn split_at_break_points(line: &str, indent: usize) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut part_start = 0;
     let mut word_start = 0;
@@ -64,7 +68,10 @@ fn unbroken_parts(line: &str, indent: usize) -> Vec<&str> {
         let has_open_backtick = line[part_start..word_start].matches('`').count() % 2 == 1;
         let is_in_code = has_open_backtick && line[word_start..].contains('`');
         let is_past_indent = part_start > 0 || display_width(&line[..word_start]) > indent + 1;
-        if is_past_indent && !word.is_empty() && !is_in_code && !stay_together(previous_word, word)
+        if is_past_indent
+            && !word.is_empty()
+            && !is_in_code
+            && !is_non_breaking(previous_word, word)
         {
             parts.push(&line[part_start..word_start]);
             part_start = word_start;
@@ -76,7 +83,7 @@ fn unbroken_parts(line: &str, indent: usize) -> Vec<&str> {
     parts
 }
 
-fn stay_together(word: &str, next: &str) -> bool {
+fn is_non_breaking(word: &str, next: &str) -> bool {
     let is_number = word.ends_with(|c: char| c.is_ascii_digit());
     let unit = next.trim_end_matches([',', ';', '.', ':', ')']);
     word == "±" || (is_number && UNITS.contains(&unit))
@@ -94,13 +101,16 @@ fn hanging_indent(line: &str, width: usize) -> usize {
             return last_column;
         }
     }
-    start + mark_length(content).unwrap_or(SENTENCE_INDENT)
+    start + marker_len(content).unwrap_or(SENTENCE_INDENT)
 }
 
 /// The length of the mark before the text of a list item, a footnote or a help line.
-fn mark_length(text: &str) -> Option<usize> {
-    if let Some(mark) = ITEM_MARKS.into_iter().find(|mark| text.starts_with(mark)) {
-        return Some(mark.len());
+fn marker_len(text: &str) -> Option<usize> {
+    if let Some(marker) = ITEM_MARKERS
+        .into_iter()
+        .find(|marker| text.starts_with(marker))
+    {
+        return Some(marker.len());
     }
 
     // A numbered item begins with `12.`, a footnote with `[3]`.
@@ -114,7 +124,7 @@ fn mark_length(text: &str) -> Option<usize> {
 }
 
 /// The text without codes for colors.
-fn without_codes(text: &str) -> String {
+fn strip_ansi(text: &str) -> String {
     anstream::adapter::strip_str(text).to_string()
 }
 
@@ -123,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sentences_continue_two_columns_to_the_right() {
+    fn prose_gets_two_column_hanging_indent() {
         let word = "a".repeat(39);
         assert_eq!(
             wrap(&format!("{word} {word}b {word}"), 80),
@@ -141,16 +151,19 @@ mod tests {
     }
 
     #[test]
-    fn list_items_continue_below_their_text() {
-        for mark in ["- ", "12. ", "[3] ", "= help: "] {
-            let indent = " ".repeat(3 + mark.len());
-            let wrapped = wrap(&format!("   {mark}one two three"), indent.len() + 4);
-            assert_eq!(wrapped, format!("   {mark}one\n{indent}two\n{indent}three"));
+    fn list_continuations_align_with_item_text() {
+        for marker in ["- ", "12. ", "[3] ", "= help: "] {
+            let indent = " ".repeat(3 + marker.len());
+            let wrapped = wrap(&format!("   {marker}one two three"), indent.len() + 4);
+            assert_eq!(
+                wrapped,
+                format!("   {marker}one\n{indent}two\n{indent}three")
+            );
         }
     }
 
     #[test]
-    fn the_last_column_continues_below_itself() {
+    fn last_column_wraps_in_place() {
         let wrapped = wrap("name      the first words and the last", 34);
         assert_eq!(wrapped, "name      the first words and the\n          last");
         let wide_name = "n".repeat(30);
@@ -161,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_keep_their_units_and_intervals() {
+    fn numbers_stay_with_units_and_intervals() {
         assert_eq!(
             wrap("it takes 27.5 ms, at most", 15),
             "it takes\n  27.5 ms, at\n  most"
@@ -174,7 +187,7 @@ mod tests {
 
     /// A wide character has two columns, and a code for a color none.
     #[test]
-    fn widths_are_those_on_the_screen() {
+    fn wraps_by_display_width() {
         assert_eq!(wrap("東京東京 東京", 13), "東京東京 東京");
         assert_eq!(wrap("東京東京 東京", 12), "東京東京\n  東京");
         assert_eq!(
@@ -184,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn long_words_stay_whole() {
+    fn long_words_are_not_split() {
         let path = "p".repeat(50);
         assert_eq!(
             wrap(&format!("Report: {path} and more"), 40),

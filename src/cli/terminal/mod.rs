@@ -23,12 +23,12 @@ pub fn results_width() -> usize {
 /// The width of the terminal on standard output; `None` if the output goes elsewhere, where lines
 /// stay whole.
 pub(super) fn output_width() -> Option<usize> {
-    width_of(&Term::stdout())
+    stream_width(&Term::stdout())
 }
 
 /// The width of the terminal on standard error.
 pub(super) fn message_width() -> Option<usize> {
-    width_of(&Term::stderr())
+    stream_width(&Term::stderr())
 }
 
 /// Without a terminal, the environment variable `COLUMNS` can set a width, as for the help texts.
@@ -36,7 +36,7 @@ pub(super) fn message_width() -> Option<usize> {
     clippy::disallowed_methods,
     reason = "the width does not affect results"
 )]
-fn width_of(stream: &Term) -> Option<usize> {
+fn stream_width(stream: &Term) -> Option<usize> {
     let columns = match stream.size_checked() {
         Some((_rows, columns)) => usize::from(columns),
         None => std::env::var("COLUMNS").ok()?.parse().ok()?,

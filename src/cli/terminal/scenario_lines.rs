@@ -6,7 +6,7 @@ use textwrap::core::display_width;
 use super::lines::{fill, wrap_line};
 
 /// The indentation of the further lines of a list.
-const LIST_INDENT: usize = 4;
+const ARRAY_INDENT: usize = 4;
 /// What follows each item of a list, except the last.
 const ITEM_SEPARATOR: &str = ", ";
 /// The space between a value and its comment.
@@ -29,7 +29,7 @@ fn wrap_toml_line(line: &str, width: usize) -> String {
         return wrap_comment(comment, width);
     }
     if comment.is_empty() {
-        return wrap_list(code, width);
+        return wrap_array(code, width);
     }
 
     // The comment moves closer to its value if that is enough, and otherwise above it.
@@ -39,7 +39,7 @@ fn wrap_toml_line(line: &str, width: usize) -> String {
     format!(
         "{}\n{}",
         wrap_comment(comment, width),
-        wrap_list(code, width)
+        wrap_array(code, width)
     )
 }
 
@@ -54,8 +54,8 @@ fn wrap_comment(comment: &str, width: usize) -> String {
 }
 
 /// Writes the items of a list that is too wide over several lines.
-fn wrap_list(code: &str, width: usize) -> String {
-    fill(&split_items(code), width, LIST_INDENT)
+fn wrap_array(code: &str, width: usize) -> String {
+    fill(&split_items(code), width, ARRAY_INDENT)
 }
 
 /// Splits a line after each separator of a list. A table within a list stays in one piece, because
@@ -65,7 +65,7 @@ fn split_items(code: &str) -> Vec<&str> {
     let mut item_start = 0;
     let mut open_brackets = Vec::new();
 
-    for (position, c) in outside_strings(code) {
+    for (position, c) in unquoted_chars(code) {
         match c {
             '[' | '{' => open_brackets.push(c),
             ']' | '}' => {
@@ -74,8 +74,8 @@ fn split_items(code: &str) -> Vec<&str> {
             _ => {}
         }
 
-        let is_in_list = !open_brackets.is_empty() && !open_brackets.contains(&'{');
-        if is_in_list && code[position..].starts_with(ITEM_SEPARATOR) {
+        let is_in_array = !open_brackets.is_empty() && !open_brackets.contains(&'{');
+        if is_in_array && code[position..].starts_with(ITEM_SEPARATOR) {
             let item_end = position + ITEM_SEPARATOR.len();
             items.push(&code[item_start..item_end]);
             item_start = item_end;
@@ -87,7 +87,7 @@ fn split_items(code: &str) -> Vec<&str> {
 
 /// The code of a line, and the comment after it. Either may be empty.
 fn split_comment(line: &str) -> (&str, &str) {
-    for (position, c) in outside_strings(line) {
+    for (position, c) in unquoted_chars(line) {
         if c == '#' {
             return (line[..position].trim_end(), &line[position..]);
         }
@@ -96,24 +96,24 @@ fn split_comment(line: &str) -> (&str, &str) {
 }
 
 /// The characters of a line that are not in a string, with their positions.
-fn outside_strings(line: &str) -> Vec<(usize, char)> {
-    let mut outside = Vec::new();
+fn unquoted_chars(line: &str) -> Vec<(usize, char)> {
+    let mut result = Vec::new();
     let mut open_quote = None;
 
-    let mut characters = line.char_indices();
-    while let Some((position, c)) = characters.next() {
+    let mut chars = line.char_indices();
+    while let Some((position, c)) = chars.next() {
         match open_quote {
             None if c == '"' || c == '\'' => open_quote = Some(c),
-            None => outside.push((position, c)),
+            None => result.push((position, c)),
             // Only strings in double quotes have escapes. The escaped character ends no string.
             Some('"') if c == '\\' => {
-                characters.next();
+                chars.next();
             }
             Some(quote) if c == quote => open_quote = None,
             Some(_) => {}
         }
     }
-    outside
+    result
 }
 
 #[cfg(test)]
@@ -123,7 +123,7 @@ mod tests {
     /// Every preset remains the same scenario. Only tables, strings and addresses of websites may
     /// be wider.
     #[test]
-    fn wrapped_presets_remain_the_same() {
+    fn wrapping_preserves_presets() {
         for preset in edgelag_scenario::presets() {
             let wrapped = wrap_scenario(preset.text, 80);
             let parse = |text: &str| text.parse::<toml::Table>().expect("presets are valid TOML");
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn comments_move_closer_or_above() {
+    fn long_comments_are_reflowed() {
         let wrapped = |text: &str| wrap_scenario(text, 40);
         assert_eq!(
             wrapped("a = 1                  # 34567890123456"),
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_are_broken_between_their_items() {
+    fn arrays_break_between_items() {
         let list = "at = [\"one, two\", \"three\", \"four\", \"five\"]";
         assert_eq!(
             wrap_scenario(list, 40),

@@ -5,61 +5,59 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use edgelag_base::Duration;
-use edgelag_experiment::Results;
-use edgelag_explain::Why;
+use edgelag_experiment::ExperimentResults;
+use edgelag_explain::WhyReport;
 use edgelag_report::{Bundle, Chart, PAGE, ResultFile, is_explanation, manifest_json};
 
-use crate::args::{WhyArgs, time};
+use crate::args::{WhyArgs, parse_duration};
 use crate::failure::CliError;
-use crate::folder::{ForeignFiles, ResultsFolder, default_folder};
 use crate::output::display_path;
-use crate::report::create_page;
-use crate::source::{Subject, rerun};
+use crate::report::render_page;
+use crate::results_dir::{ForeignFiles, ResultsDir, default_dir};
+use crate::source::{InputScenario, rerun};
 
 /// A results folder to which the explanation is added.
 pub(crate) struct Destination {
     path: PathBuf,
-    folder: ResultsFolder,
+    dir: ResultsDir,
     /// The existing manifest.
     manifest: Option<Value>,
     /// The folders that were created for it, innermost first.
-    created: Vec<PathBuf>,
+    created_dirs: Vec<PathBuf>,
 }
 
 /// The help text if the output folder cannot be used.
-const OTHER_FOLDER: &str = "choose another folder with --out";
+const OUT_DIR_HELP: &str = "choose another folder with --out";
 
 impl Destination {
     /// Opens the folder. Before any trial runs, it checks that the folder belongs to this scenario
     /// (unless `--force` is given) and that its page can be created.
-    pub(crate) fn open(args: &WhyArgs, subject: &Subject) -> Result<Destination, CliError> {
-        let path = match (&args.out, &subject.earlier_run) {
+    pub(crate) fn open(args: &WhyArgs, input: &InputScenario) -> Result<Destination, CliError> {
+        let path = match (&args.out, &input.previous_run) {
             (Some(out), _) => out.clone(),
-            (None, Some(run)) => run.folder.clone(),
-            (None, None) => default_folder(&subject.loaded.name)?,
+            (None, Some(run)) => run.dir.clone(),
+            (None, None) => default_dir(&input.loaded.name)?,
         };
-        let created = missing_folders(&path);
+        let created_dirs = missing_dirs(&path);
         let foreign_files = ForeignFiles::from_force(args.force);
         let may_write = |name: &str| name == PAGE || is_explanation(name);
-        let folder =
-            ResultsFolder::open(&path, foreign_files, may_write).map_err(
-                |failure| match failure {
-                    io @ CliError::Io(_) => io.with_help(OTHER_FOLDER),
-                    user_error @ CliError::User(_) => user_error,
-                },
-            )?;
+        let dir =
+            ResultsDir::open(&path, foreign_files, may_write).map_err(|error| match error {
+                io @ CliError::Io(_) => io.with_help(OUT_DIR_HELP),
+                user_error @ CliError::User(_) => user_error,
+            })?;
 
-        let mut manifest = folder.manifest().cloned();
+        let mut manifest = dir.manifest().cloned();
         let is_other_scenario = manifest
             .as_ref()
-            .is_some_and(|manifest| !matches_scenario(manifest, subject));
+            .is_some_and(|manifest| !matches_scenario(manifest, input));
         if is_other_scenario && !args.force {
             return Err(CliError::user(format!(
                 "{} contains results from a different scenario or settings",
                 display_path(&path)
             ))
             .with_help(format!(
-                "{OTHER_FOLDER}, or replace run.json and the report there with --force"
+                "{OUT_DIR_HELP}, or replace run.json and the report there with --force"
             )));
         }
         if is_other_scenario {
@@ -68,9 +66,9 @@ impl Destination {
 
         let destination = Destination {
             path,
-            folder,
+            dir,
             manifest,
-            created,
+            created_dirs,
         };
         destination.check_page()?;
         Ok(destination)
@@ -81,10 +79,10 @@ impl Destination {
         let Some(manifest) = &self.manifest else {
             return Ok(());
         };
-        let page = create_page(self.folder.directory(), manifest.to_string().as_bytes());
-        page.map(drop).map_err(|failure| match failure {
+        let page = render_page(self.dir.directory(), manifest.to_string().as_bytes());
+        page.map(drop).map_err(|error| match error {
             CliError::User(message) => {
-                CliError::User(format!("{}, or {OTHER_FOLDER}\n", message.trim_end()))
+                CliError::User(format!("{}, or {OUT_DIR_HELP}\n", message.trim_end()))
             }
             io @ CliError::Io(_) => io,
         })
@@ -92,10 +90,10 @@ impl Destination {
 
     /// Abandons the folder and removes the folders that were created for it.
     pub(crate) fn abandon(self) {
-        drop(self.folder);
-        for folder in &self.created {
+        drop(self.dir);
+        for dir in &self.created_dirs {
             // A folder that is no longer empty stays.
-            let _ = std::fs::remove_dir(folder);
+            let _ = std::fs::remove_dir(dir);
         }
     }
 
@@ -107,8 +105,8 @@ impl Destination {
     /// files.
     pub(crate) fn write(
         &mut self,
-        why: &Why,
-        subject: &Subject,
+        why: &WhyReport,
+        input: &InputScenario,
         args: &WhyArgs,
     ) -> Result<usize, CliError> {
         let files = why.files();
@@ -121,32 +119,32 @@ impl Destination {
 
         let mut manifest = match &self.manifest {
             Some(manifest) => manifest.clone(),
-            None => manifest_without_run(why, subject, args)?,
+            None => manifest_without_run(why, input, args)?,
         };
         manifest["files"] = all_names.into();
-        manifest["parts"] = serde_json::json!(why.parts(&charts_of_run(&manifest)));
+        manifest["parts"] = serde_json::json!(why.parts(&run_charts(&manifest)));
 
-        let page = create_page(self.folder.directory(), &manifest_json(&manifest))?;
+        let page = render_page(self.dir.directory(), &manifest_json(&manifest))?;
         let new_files: Vec<ResultFile> = files.into_iter().chain([page]).collect();
 
         // The files of another scenario keep their checksums, so that the next run replaces them.
-        let mut checksums = self.folder.checksums().clone();
+        let mut checksums = self.dir.checksums().clone();
         checksums.retain(|name| !is_explanation(name));
         checksums.add(&new_files);
         checksums.store_in(&mut manifest);
 
-        self.folder
+        self.dir
             .put(&new_files, is_explanation, &manifest_json(&manifest))?;
         Ok(new_files.len())
     }
 
     /// The files of the run itself, without those of an explanation.
     fn run_files(&self) -> Vec<String> {
-        let listed = self
+        let entries = self
             .manifest
             .as_ref()
             .and_then(|manifest| manifest["files"].as_array());
-        let names = listed.into_iter().flatten().filter_map(Value::as_str);
+        let names = entries.into_iter().flatten().filter_map(Value::as_str);
         names
             .filter(|name| !is_explanation(name))
             .map(str::to_owned)
@@ -155,25 +153,29 @@ impl Destination {
 }
 
 /// The folders that have to be created for a path, innermost first.
-fn missing_folders(path: &Path) -> Vec<PathBuf> {
+fn missing_dirs(path: &Path) -> Vec<PathBuf> {
     path.ancestors()
-        .take_while(|folder| !folder.as_os_str().is_empty() && !folder.exists())
+        .take_while(|dir| !dir.as_os_str().is_empty() && !dir.exists())
         .map(Path::to_owned)
         .collect()
 }
 
 /// The charts that the page of a manifest shows before its parts.
-fn charts_of_run(manifest: &Value) -> Vec<Chart> {
+fn run_charts(manifest: &Value) -> Vec<Chart> {
     serde_json::from_value(manifest["illustrations"]["charts"].clone()).unwrap_or_default()
 }
 
 /// The manifest for a folder that has no finished run.
-fn manifest_without_run(why: &Why, subject: &Subject, args: &WhyArgs) -> Result<Value, CliError> {
-    let loaded = &subject.loaded;
-    let results = Results::default();
+fn manifest_without_run(
+    why: &WhyReport,
+    input: &InputScenario,
+    args: &WhyArgs,
+) -> Result<Value, CliError> {
+    let loaded = &input.loaded;
+    let results = ExperimentResults::default();
     let bundle = Bundle {
         name: &loaded.name,
-        command: &command(subject, args),
+        command: &command(input, args),
         inputs: &loaded.stored_inputs()?,
         partial: true,
         ..Bundle::new(&loaded.scenario, &results)
@@ -182,8 +184,8 @@ fn manifest_without_run(why: &Why, subject: &Subject, args: &WhyArgs) -> Result<
 }
 
 /// Whether a manifest belongs to the explained scenario.
-fn matches_scenario(manifest: &Value, subject: &Subject) -> bool {
-    let scenario = &subject.loaded.scenario;
+fn matches_scenario(manifest: &Value, input: &InputScenario) -> bool {
+    let scenario = &input.loaded.scenario;
     if manifest["resolved"].as_str().unwrap_or_default() != scenario.merged_toml {
         return false;
     }
@@ -193,13 +195,16 @@ fn matches_scenario(manifest: &Value, subject: &Subject) -> bool {
         .into_iter()
         .flatten()
         .map(|variant| variant["resolved"].as_str());
-    let texts = scenario.variants.iter().map(|one| Some(&*one.merged_toml));
+    let texts = scenario
+        .variants
+        .iter()
+        .map(|variant| Some(&*variant.merged_toml));
     stored_texts.eq(texts)
 }
 
 /// The command line that explains the same reads.
-fn command(subject: &Subject, args: &WhyArgs) -> String {
-    let scenario = &subject.loaded.scenario;
+fn command(input: &InputScenario, args: &WhyArgs) -> String {
+    let scenario = &input.loaded.scenario;
     let mut words = vec![rerun::command(
         "why",
         &[&args.source],
@@ -214,7 +219,7 @@ fn command(subject: &Subject, args: &WhyArgs) -> String {
         ("--namespace", args.namespace.clone()),
         ("--location", args.location.clone()),
         ("--key", args.key.clone()),
-        ("--at", args.at.as_deref().map(in_seconds)),
+        ("--at", args.at.as_deref().map(normalize_time)),
         ("--count", args.count.map(|count| count.to_string())),
     ];
     for (name, value) in options {
@@ -230,10 +235,10 @@ fn command(subject: &Subject, args: &WhyArgs) -> String {
 }
 
 /// A time of the trial in seconds, without loss. A time as written in a trace stays as it is.
-fn in_seconds(text: &str) -> String {
+fn normalize_time(text: &str) -> String {
     const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
-    let Ok(nanos) = time(text).map(Duration::as_nanos) else {
+    let Ok(nanos) = parse_duration(text).map(Duration::as_nanos) else {
         return text.to_owned();
     };
     let digits = format!(

@@ -23,8 +23,8 @@ pub(super) fn grid(trials: &[&Histogram]) -> Vec<u64> {
         .min()
         .unwrap_or(MIN_NANOS);
 
-    let last_step = step_of(largest).ceil();
-    let first_step = step_of(smallest)
+    let last_step = grid_step(largest).ceil();
+    let first_step = grid_step(smallest)
         .floor()
         .max(last_step - MAX_DECADES * POINTS_PER_DECADE);
 
@@ -45,7 +45,7 @@ fn smallest_positive(histogram: &Histogram) -> Option<u64> {
 }
 
 /// The position of a time on the grid, on which 1 ns is step 0.
-fn step_of(nanos: u64) -> f64 {
+fn grid_step(nanos: u64) -> f64 {
     log10(nanos.max(MIN_NANOS) as f64) * POINTS_PER_DECADE
 }
 
@@ -64,9 +64,9 @@ pub(super) fn counts_on_grid(trials: &[&Histogram]) -> Vec<GridPoint> {
 
     let mut points = Vec::with_capacity(times.len());
     for (index, nanos) in times.into_iter().enumerate() {
-        let by_trial = per_trial(&cumulative, |(up_to, all)| Fraction {
+        let by_trial = per_trial(&cumulative, |(up_to, total)| Fraction {
             hits: up_to[index],
-            of: *all,
+            of: *total,
         });
         points.push(GridPoint { nanos, by_trial });
     }

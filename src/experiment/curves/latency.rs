@@ -5,50 +5,50 @@ use std::iter::zip;
 use edgelag_base::math::{log10, pow};
 use edgelag_model::case::{OpLabel, Stat};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::LocationTally;
+use edgelag_sim::counters::LocationCounters;
 use edgelag_stats::weighted_quantiles;
 
 use super::CurvePoint;
 use crate::trials::{EffectiveSample, per_trial};
 
 /// The curve of each operation that was answered, over all locations.
-pub(super) fn everywhere(
-    tallies: &[&LocationTally],
+pub(super) fn overall(
+    trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
     const POINTS_PER_NINE: f64 = 25.0;
 
-    by_operation(tallies, sample, POINTS_PER_NINE)
+    by_operation(trial_counters, sample, POINTS_PER_NINE)
 }
 
-/// Like [`everywhere`] for one location, with fewer points.
-pub(super) fn of_location(
-    tallies: &[&LocationTally],
+/// Like [`overall`] for one location, with fewer points.
+pub(super) fn for_location(
+    trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
     const POINTS_PER_NINE: f64 = 4.0;
 
-    by_operation(tallies, sample, POINTS_PER_NINE)
+    by_operation(trial_counters, sample, POINTS_PER_NINE)
 }
 
 fn by_operation(
-    tallies: &[&LocationTally],
+    trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
     points_per_nine: f64,
 ) -> Vec<(OpKind, Vec<CurvePoint>)> {
     let mut curves = Vec::new();
     for op in OpKind::ALL {
-        let latencies = per_trial(tallies, |tally| &tally.op(op).latency);
+        let latencies = per_trial(trial_counters, |counters| &counters.op(op).latency);
         let count: u64 = latencies.iter().map(|trial| trial.count()).sum();
         if count == 0 {
             continue;
         }
 
-        let weight = sample.of_op(OpLabel::Op(op)).weight();
-        let shares = shares_of_points(count as f64 / weight, points_per_nine);
-        let points = zip(&shares, weighted_quantiles(&latencies, weight, &shares))
-            .map(|(&share, nanos)| CurvePoint {
-                at: share,
+        let weight = sample.for_op(OpLabel::Op(op)).weight();
+        let levels = quantile_levels(count as f64 / weight, points_per_nine);
+        let points = zip(&levels, weighted_quantiles(&latencies, weight, &levels))
+            .map(|(&q, nanos)| CurvePoint {
+                at: q,
                 estimate: nanos.estimate.in_unit(1e9),
             })
             .collect();
@@ -59,27 +59,27 @@ fn by_operation(
 
 /// Ascending shares that are evenly spaced in nines (90%, 99%, …), and those of the summary's
 /// percentiles. They end where ten of `count` values remain, but not before the median.
-fn shares_of_points(count: f64, points_per_nine: f64) -> Vec<f64> {
+fn quantile_levels(count: f64, points_per_nine: f64) -> Vec<f64> {
     const TAIL_VALUES: f64 = 10.0;
     /// A share that is this near to a percentile of the summary is that percentile.
-    const ROUNDING: f64 = 1e-12;
+    const TOLERANCE: f64 = 1e-12;
 
-    let last = (1.0 - TAIL_VALUES / count).max(0.5) + ROUNDING;
-    let mut shares: Vec<f64> = Stat::ALL.into_iter().filter_map(Stat::quantile).collect();
-    shares.retain(|&share| share <= last);
-    let percentiles = shares.clone();
+    let max_level = (1.0 - TAIL_VALUES / count).max(0.5) + TOLERANCE;
+    let mut levels: Vec<f64> = Stat::ALL.into_iter().filter_map(Stat::quantile).collect();
+    levels.retain(|&q| q <= max_level);
+    let percentiles = levels.clone();
 
     let nines = log10(count / TAIL_VALUES).max(log10(2.0));
     for step in 0..=(nines * points_per_nine) as u32 {
-        let share = 1.0 - pow(10.0, -f64::from(step) / points_per_nine);
+        let q = 1.0 - pow(10.0, -f64::from(step) / points_per_nine);
         if percentiles
             .iter()
-            .all(|other| (other - share).abs() > ROUNDING)
+            .all(|other| (other - q).abs() > TOLERANCE)
         {
-            shares.push(share);
+            levels.push(q);
         }
     }
 
-    shares.sort_by(f64::total_cmp);
-    shares
+    levels.sort_by(f64::total_cmp);
+    levels
 }

@@ -11,14 +11,14 @@ mod visibility;
 
 use edgelag_model::case::{Phase, Stage, Unit};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::NamespaceTally;
+use edgelag_sim::counters::NamespaceCounters;
 use edgelag_sim::oracle::Cause;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 
 use crate::incidents::phases::{PhaseTrials, Phases};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
-use propagation::Propagation;
+use propagation::PropagationCurves;
 
 /// The curves of one namespace of one case.
 #[derive(Clone, Debug)]
@@ -34,9 +34,9 @@ pub struct Curves {
     /// By operation: the latency in seconds (`estimate`) at a quantile (`at`).
     pub latency: Vec<(OpKind, Vec<CurvePoint>)>,
     /// The share of reads that are overdue by at most `at` seconds.
-    pub overdue: Vec<CurvePoint>,
+    pub stale_by: Vec<CurvePoint>,
     /// The share of reads that are at most `at` versions behind.
-    pub behind: Vec<CurvePoint>,
+    pub versions_behind: Vec<CurvePoint>,
     /// The probability that a read is fresh, by time since the commit.
     pub visibility: Vec<VisibilityPoint>,
     /// The share of (write, location) pairs for which the location serves the write `at` seconds
@@ -70,7 +70,7 @@ pub struct CurvePoint {
     /// The position on the horizontal axis.
     pub at: f64,
     /// The estimate at this position.
-    pub estimate: Estimate,
+    pub estimate: IntervalEstimate,
 }
 
 /// One point of t-visibility.
@@ -83,7 +83,7 @@ pub struct VisibilityPoint {
     /// Seconds since the commit.
     pub at: f64,
     /// Probability that a read is fresh.
-    pub fresh: Estimate,
+    pub fresh: IntervalEstimate,
 }
 
 /// The stale read that came longest after the write that it missed.
@@ -99,9 +99,9 @@ pub struct CausePoint {
     /// Why these reads were stale.
     pub cause: Cause,
     /// The share of all reads.
-    pub of_reads: Estimate,
+    pub read_fraction: IntervalEstimate,
     /// The share of all stale reads.
-    pub of_stale: Option<Estimate>,
+    pub stale_read_fraction: Option<IntervalEstimate>,
     /// The number of stale reads.
     pub count: u64,
 }
@@ -144,7 +144,7 @@ impl TimelineMetric {
             | Self::HitRatio
             | Self::ReadErrorRate
             | Self::WriteErrorRate
-            | Self::Utilization => Unit::Share,
+            | Self::Utilization => Unit::Fraction,
             Self::QueueLength => Unit::Count,
             Self::ReadLatencyMean | Self::ReadLatencyP99 => Unit::Seconds,
             Self::ReadThroughput | Self::WriteThroughput | Self::OriginRequests => Unit::PerSecond,
@@ -162,124 +162,136 @@ pub struct TimelinePoint {
     /// What was measured, which also determines the unit.
     pub metric: TimelineMetric,
     /// The value.
-    pub estimate: Estimate,
+    pub estimate: IntervalEstimate,
 }
 
 /// Returns each namespace's curves over whole trials.
-pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
-    curves_in(outcome, &Phases::new(outcome), None)
+pub fn curves(trials: &CaseTrials) -> Vec<Curves> {
+    curves_for_phase(trials, &Phases::new(trials), None)
 }
 
 /// Returns the curves that users see. With incidents, the distributions cover the time during them,
 /// because a mix of phases would depend on the trial length.
-pub(crate) fn reported_curves(outcome: &CaseTrials) -> Vec<Curves> {
-    let phases = Phases::new(outcome);
+pub(crate) fn reported_curves(trials: &CaseTrials) -> Vec<Curves> {
+    let phases = Phases::new(trials);
     let during = phases
         .has_incidents()
         .then_some(Phase::for_all(Stage::During));
-    curves_in(outcome, &phases, during.as_ref())
+    curves_for_phase(trials, &phases, during.as_ref())
 }
 
-fn curves_in(outcome: &CaseTrials, phases: &Phases, phase: Option<&Phase>) -> Vec<Curves> {
-    let period = PhaseTrials::new(outcome, phases, phase);
-    let mut all: Vec<Curves> = (0..outcome.case.namespaces.len())
-        .map(|index| CurveSource::new(&period, index).everywhere())
+fn curves_for_phase(trials: &CaseTrials, phases: &Phases, phase: Option<&Phase>) -> Vec<Curves> {
+    let period = PhaseTrials::new(trials, phases, phase);
+    let mut by_namespace: Vec<Curves> = (0..trials.case.namespaces.len())
+        .map(|index| CurveSource::new(&period, index).overall())
         .collect();
 
     for other in phases.iter().filter(|&other| Some(other) != phase) {
-        let period = PhaseTrials::new(outcome, phases, Some(other));
-        for (index, curves) in all.iter_mut().enumerate() {
-            let totals = per_trial(&period.trials().namespace_tallies(index), |tally| {
-                &tally.all
+        let period = PhaseTrials::new(trials, phases, Some(other));
+        for (index, curves) in by_namespace.iter_mut().enumerate() {
+            let totals = per_trial(&period.trials().namespace_counters(index), |counters| {
+                &counters.all
             });
-            let sample = period.narrow(EffectiveSample::new(outcome, index));
+            let sample = period.scale_sample(EffectiveSample::new(trials, index));
             curves
                 .causes_by_phase
                 .push((other.clone(), causes::observed(&totals, &sample)));
         }
     }
-    all
+    by_namespace
 }
 
 /// What all curves of a namespace are made from.
 struct CurveSource<'a> {
     period: &'a PhaseTrials<'a>,
     /// The position of the namespace in its case.
-    index: usize,
+    namespace_index: usize,
     /// The counts of whole trials, which have the timelines.
-    whole: Vec<&'a NamespaceTally>,
+    full_counters: Vec<&'a NamespaceCounters>,
     /// The effective sample of whole trials.
     sample: EffectiveSample,
-    propagation: Propagation,
+    propagation: PropagationCurves,
 }
 
 impl<'a> CurveSource<'a> {
-    fn new(period: &'a PhaseTrials<'a>, index: usize) -> CurveSource<'a> {
+    fn new(period: &'a PhaseTrials<'a>, namespace_index: usize) -> CurveSource<'a> {
         CurveSource {
             period,
-            index,
-            whole: period.whole.namespace_tallies(index),
-            sample: EffectiveSample::new(period.whole, index),
-            propagation: Propagation::new(period, index),
+            namespace_index,
+            full_counters: period.full_trials.namespace_counters(namespace_index),
+            sample: EffectiveSample::new(period.full_trials, namespace_index),
+            propagation: PropagationCurves::new(period, namespace_index),
         }
     }
 
     /// The curves over all locations, which contain those of each.
-    fn everywhere(&self) -> Curves {
+    fn overall(&self) -> Curves {
         let case = self.period.trials().case;
-        let namespace = &case.namespaces[self.index];
-        let tallies = &self.period.trials().namespace_tallies(self.index);
-        let totals = per_trial(tallies, |tally| &tally.all);
-        let sample = &self.period.narrow(self.sample);
+        let namespace = &case.namespaces[self.namespace_index];
+        let trial_counters = &self
+            .period
+            .trials()
+            .namespace_counters(self.namespace_index);
+        let totals = per_trial(trial_counters, |counters| &counters.all);
+        let sample = &self.period.scale_sample(self.sample);
 
-        let locations = (0..case.locations.len()).filter_map(|location| self.of_location(location));
+        let locations =
+            (0..case.locations.len()).filter_map(|location| self.for_location(location));
 
         Curves {
             case: case.label.clone(),
             namespace: namespace.name.clone(),
             location: None,
             phase: self.period.phase.clone(),
-            latency: latency::everywhere(&totals, sample),
-            overdue: staleness::overdue_everywhere(tallies, sample),
-            behind: staleness::behind_everywhere(&totals, sample),
-            visibility: visibility::everywhere(namespace, tallies, sample),
-            propagation: self.propagation.of_pairs(sample),
-            causes: causes::everywhere(&totals, sample),
+            latency: latency::overall(&totals, sample),
+            stale_by: staleness::overall_stale_by(trial_counters, sample),
+            versions_behind: staleness::overall_versions_behind(&totals, sample),
+            visibility: visibility::overall(namespace, trial_counters, sample),
+            propagation: self.propagation.overall(sample),
+            causes: causes::overall(&totals, sample),
             causes_by_phase: Vec::new(),
-            stalest_read: causes::stalest_read(&per_trial(&self.whole, |tally| &tally.all)),
-            timeline: timeline::everywhere(&self.whole, &self.sample),
+            stalest_read: causes::stalest_read(&per_trial(&self.full_counters, |counters| {
+                &counters.all
+            })),
+            timeline: timeline::overall(&self.full_counters, &self.sample),
             locations: locations.collect(),
         }
     }
 
     /// The curves of the location at this position; `None` if nothing was counted there.
-    fn of_location(&self, location: usize) -> Option<Curves> {
+    fn for_location(&self, location: usize) -> Option<Curves> {
         let case = self.period.trials().case;
-        let namespace = &case.namespaces[self.index];
-        let tallies = self
+        let namespace = &case.namespaces[self.namespace_index];
+        let trial_counters = self
             .period
             .trials()
-            .location_tallies(self.index, location)?;
-        let whole = self.period.whole.location_tallies(self.index, location)?;
-        let sample = self.period.narrow(self.sample).at(&tallies);
+            .location_counters(self.namespace_index, location)?;
+        let full_counters = self
+            .period
+            .full_trials
+            .location_counters(self.namespace_index, location)?;
+        let sample = self
+            .period
+            .scale_sample(self.sample)
+            .at_location(&trial_counters);
 
         Some(Curves {
             case: case.label.clone(),
             namespace: namespace.name.clone(),
             location: Some(case.locations[location].name.clone()),
             phase: self.period.phase.clone(),
-            latency: latency::of_location(&tallies, &sample),
-            overdue: staleness::overdue_of_location(&tallies, &sample),
-            behind: staleness::behind_of_location(&tallies, &sample),
-            visibility: visibility::of_location(namespace, &tallies, &sample),
-            propagation: self.propagation.of_location(location, &sample),
-            causes: causes::observed(&tallies, &sample),
+            latency: latency::for_location(&trial_counters, &sample),
+            stale_by: staleness::location_stale_by(&trial_counters, &sample),
+            versions_behind: staleness::location_versions_behind(&trial_counters, &sample),
+            visibility: visibility::for_location(namespace, &trial_counters, &sample),
+            propagation: self.propagation.for_location(location, &sample),
+            causes: causes::observed(&trial_counters, &sample),
             causes_by_phase: Vec::new(),
-            stalest_read: causes::stalest_read(&whole),
-            timeline: timeline::of_location(
-                &whole,
-                &self.whole[0].timeline,
-                &self.sample.at(&whole),
+            stalest_read: causes::stalest_read(&full_counters),
+            timeline: timeline::for_location(
+                &full_counters,
+                &self.full_counters[0].timeline,
+                &self.sample.at_location(&full_counters),
             ),
             locations: Vec::new(),
         })

@@ -2,9 +2,9 @@
 
 use edgelag_model::case::{MetricName, OpLabel};
 use edgelag_sim::counters::{
-    LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice, Timeline,
+    LocationCounters, LocationSlice, Merge, NamespaceCounters, NamespaceSlice, TimedSlice, Timeline,
 };
-use edgelag_stats::{Estimate, ratio, weighted_quantiles};
+use edgelag_stats::{IntervalEstimate, ratio_with_interval, weighted_quantiles};
 
 use super::{TimelineMetric, TimelinePoint};
 use crate::trials::{EffectiveSample, per_trial};
@@ -15,11 +15,13 @@ const SLICES_PER_INTERVAL: usize = 5;
 const NANOS_PER_SECOND: f64 = 1e9;
 
 /// The timeline over all locations.
-pub(super) fn everywhere(
-    tallies: &[&NamespaceTally],
+pub(super) fn overall(
+    trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
 ) -> Vec<TimelinePoint> {
-    let timelines: Vec<Vec<_>> = per_trial(tallies, |tally| tally.timeline.iter().collect());
+    let timelines: Vec<Vec<_>> = per_trial(trial_counters, |counters| {
+        counters.timeline.iter().collect()
+    });
     let Some(first) = timelines.first() else {
         return Vec::new();
     };
@@ -28,12 +30,14 @@ pub(super) fn everywhere(
         .iter()
         .flatten()
         .any(|slice| slice.counts.failed() > 0);
-    let has_incidents = tallies.iter().any(|tally| tally.health.is_some());
+    let has_incidents = trial_counters
+        .iter()
+        .any(|counters| counters.health.is_some());
     let sample = sample.during(1.0 / first.len() as f64);
 
     let mut points = Vec::new();
     for (index, &TimedSlice { from, to, .. }) in first.iter().enumerate() {
-        let reads = per_trial(tallies, |tally| tally.all.timeline[index]);
+        let reads = per_trial(trial_counters, |counters| counters.all.timeline[index]);
         let slices = per_trial(&timelines, |timeline| timeline[index].counts);
         let mut interval = IntervalPoints {
             from,
@@ -56,8 +60,8 @@ pub(super) fn everywhere(
 }
 
 /// The timeline of one location, with longer intervals. It has only metrics of reads.
-pub(super) fn of_location(
-    tallies: &[&LocationTally],
+pub(super) fn for_location(
+    trial_counters: &[&LocationCounters],
     timeline: &Timeline,
     sample: &EffectiveSample,
 ) -> Vec<TimelinePoint> {
@@ -66,9 +70,9 @@ pub(super) fn of_location(
     let mut points = Vec::new();
     for (index, slices) in all_slices.chunks(SLICES_PER_INTERVAL).enumerate() {
         let first = index * SLICES_PER_INTERVAL;
-        let reads = per_trial(tallies, |tally| {
+        let reads = per_trial(trial_counters, |counters| {
             let mut sum = LocationSlice::default();
-            for slice in &tally.timeline[first..first + slices.len()] {
+            for slice in &counters.timeline[first..first + slices.len()] {
                 sum.merge(slice);
             }
             sum
@@ -99,17 +103,20 @@ impl IntervalPoints<'_> {
     /// Adds the metrics that single locations have, too.
     fn add_reads(&mut self, reads: &[LocationSlice]) {
         let stale = per_trial(reads, |slice| slice.stale.as_pair());
-        let stale_rate = self.sample.share(MetricName::StaleRate, &stale);
+        let stale_rate = self.sample.fraction(MetricName::StaleRate, &stale);
         self.add(TimelineMetric::StaleRate, stale_rate);
 
         let hits = per_trial(reads, |slice| slice.cached.as_pair());
-        let hit_ratio = self.sample.share(MetricName::HitRatio, &hits);
+        let hit_ratio = self.sample.fraction(MetricName::HitRatio, &hits);
         self.add(TimelineMetric::HitRatio, hit_ratio);
 
-        let waited = per_trial(reads, |slice| {
+        let latency_sums = per_trial(reads, |slice| {
             (slice.waited as f64 / NANOS_PER_SECOND, slice.stale.of)
         });
-        self.add(TimelineMetric::ReadLatencyMean, ratio(&waited));
+        self.add(
+            TimelineMetric::ReadLatencyMean,
+            ratio_with_interval(&latency_sums),
+        );
     }
 
     fn add_traffic(&mut self, reads: &[LocationSlice], slices: &[&NamespaceSlice]) {
@@ -120,37 +127,37 @@ impl IntervalPoints<'_> {
             p99.map(|nanos| nanos.estimate.in_unit(NANOS_PER_SECOND)),
         );
 
-        let answered_reads = per_trial(reads, |slice| slice.stale.of);
-        self.add_per_second(TimelineMetric::ReadThroughput, &answered_reads);
+        let successful_reads = per_trial(reads, |slice| slice.stale.of);
+        self.add_per_second(TimelineMetric::ReadThroughput, &successful_reads);
 
-        let answered_writes = per_trial(slices, |slice| slice.writes);
-        self.add_per_second(TimelineMetric::WriteThroughput, &answered_writes);
+        let successful_writes = per_trial(slices, |slice| slice.writes);
+        self.add_per_second(TimelineMetric::WriteThroughput, &successful_writes);
     }
 
     fn add_failures(&mut self, reads: &[LocationSlice], slices: &[&NamespaceSlice]) {
         let mut failed_reads = Vec::new();
         let mut failed_writes = Vec::new();
-        for (answered, slice) in reads.iter().zip(slices) {
-            failed_reads.push((slice.failed_reads, slice.failed_reads + answered.stale.of));
+        for (read_slice, slice) in reads.iter().zip(slices) {
+            failed_reads.push((slice.failed_reads, slice.failed_reads + read_slice.stale.of));
             failed_writes.push((slice.failed_writes, slice.failed_writes + slice.writes));
         }
 
-        let of_reads = self.sample.share(MetricName::ErrorRate, &failed_reads);
-        self.add(TimelineMetric::ReadErrorRate, of_reads);
-        let of_writes = self
+        let read_error_rate = self.sample.fraction(MetricName::ErrorRate, &failed_reads);
+        self.add(TimelineMetric::ReadErrorRate, read_error_rate);
+        let write_error_rate = self
             .sample
-            .of_op(OpLabel::AllWrites)
-            .share(MetricName::ErrorRate, &failed_writes);
-        self.add(TimelineMetric::WriteErrorRate, of_writes);
+            .for_op(OpLabel::AllWrites)
+            .fraction(MetricName::ErrorRate, &failed_writes);
+        self.add(TimelineMetric::WriteErrorRate, write_error_rate);
     }
 
     fn add_per_second(&mut self, metric: TimelineMetric, counts: &[u64]) {
         let seconds = self.to - self.from;
         let rates = per_trial(counts, |&count| (count as f64 / seconds, 1));
-        self.add(metric, ratio(&rates));
+        self.add(metric, ratio_with_interval(&rates));
     }
 
-    fn add(&mut self, metric: TimelineMetric, estimate: Option<Estimate>) {
+    fn add(&mut self, metric: TimelineMetric, estimate: Option<IntervalEstimate>) {
         if let Some(estimate) = estimate {
             self.points.push(TimelinePoint {
                 from: self.from,

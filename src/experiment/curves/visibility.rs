@@ -3,36 +3,38 @@
 use std::collections::BTreeMap;
 
 use edgelag_model::case::{MetricName, Namespace};
-use edgelag_sim::counters::{Fraction, LocationTally, NamespaceTally, ProbeOrigin, Thresholds};
+use edgelag_sim::counters::{
+    Fraction, LocationCounters, NamespaceCounters, ProbeOrigin, TimeToVisibility,
+};
 
 use super::VisibilityPoint;
 use super::grid::counts_on_grid;
 use crate::trials::{EffectiveSample, per_trial};
 
 /// For reads at all locations.
-pub(super) fn everywhere(
+pub(super) fn overall(
     namespace: &Namespace,
-    tallies: &[&NamespaceTally],
+    trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
-    let all = per_trial(tallies, |tally| &tally.all);
-    let ages = per_trial(&all, |tally| tally.by_age.iter().collect());
+    let totals = per_trial(trial_counters, |counters| &counters.all);
+    let ages = per_trial(&totals, |counters| counters.by_age.iter().collect());
 
-    let mut points = from_thresholds(namespace, tallies, sample);
-    points.extend(from_probes(namespace, &all, sample));
+    let mut points = from_time_to_visibility(namespace, trial_counters, sample);
+    points.extend(from_probes(namespace, &totals, sample));
     points.extend(from_reads(&ages, sample));
     points
 }
 
 /// For reads at one location.
-pub(super) fn of_location(
+pub(super) fn for_location(
     namespace: &Namespace,
-    tallies: &[&LocationTally],
+    trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
-    let ages = per_trial(tallies, |tally| tally.by_age.pairs().collect());
+    let ages = per_trial(trial_counters, |counters| counters.by_age.pairs().collect());
 
-    let mut points = from_probes(namespace, tallies, sample);
+    let mut points = from_probes(namespace, trial_counters, sample);
     points.extend(from_reads(&ages, sample));
     points
 }
@@ -40,7 +42,7 @@ pub(super) fn of_location(
 /// Points at the configured delays: first for probes where the write was made, then for the others.
 fn from_probes(
     namespace: &Namespace,
-    tallies: &[&LocationTally],
+    trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let mut points = Vec::new();
@@ -49,11 +51,16 @@ fn from_probes(
         (ProbeOrigin::Elsewhere, "elsewhere"),
     ] {
         for (index, delay) in namespace.visibility.delays.iter().enumerate() {
-            let probes = per_trial(tallies, |tally| match tally.probes.get(index) {
-                Some(by_origin) => by_origin[origin as usize].as_pair(),
-                None => (0, 0),
+            let probes = per_trial(trial_counters, |counters| {
+                match counters.probes.get(index) {
+                    Some(by_origin) => by_origin[origin as usize].as_pair(),
+                    None => (0, 0),
+                }
             });
-            let Some(fresh) = sample.of_probes().share(MetricName::FreshAtCommit, &probes) else {
+            let Some(fresh) = sample
+                .for_probes()
+                .fraction(MetricName::FreshAtCommit, &probes)
+            else {
                 continue;
             };
 
@@ -82,7 +89,7 @@ fn from_reads(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<Vi
             let (_, fresh_reads) = trial[bin];
             reads.push(fresh_reads.as_pair());
         }
-        let Some(fresh) = sample.share(MetricName::FreshAtCommit, &reads) else {
+        let Some(fresh) = sample.fraction(MetricName::FreshAtCommit, &reads) else {
             continue;
         };
 
@@ -97,20 +104,20 @@ fn from_reads(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<Vi
 }
 
 /// Points at the configured delays, with enough points between them for a curve.
-fn from_thresholds(
+fn from_time_to_visibility(
     namespace: &Namespace,
-    tallies: &[&NamespaceTally],
+    trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
-    let thresholds = per_trial(tallies, |tally| &tally.thresholds);
+    let visibility_times = per_trial(trial_counters, |counters| &counters.thresholds);
     let sample = match namespace.visibility.isolated_writes {
-        0 => sample.of_followed(),
-        isolated => sample.of_isolated_writes(isolated),
+        0 => sample.for_tracked_writes(),
+        isolated => sample.for_isolated_writes(isolated),
     };
 
     let mut points = Vec::new();
-    for (nanos, counts) in fresh_by_delay(namespace, &thresholds) {
-        let Some(fresh) = sample.share(MetricName::FreshAtCommit, &counts) else {
+    for (nanos, counts) in fresh_by_delay(namespace, &visibility_times) {
+        let Some(fresh) = sample.fraction(MetricName::FreshAtCommit, &counts) else {
             continue;
         };
         points.push(VisibilityPoint {
@@ -126,14 +133,14 @@ fn from_thresholds(
 /// For delays in nanoseconds: how many reads of each trial are fresh by then, and of how many.
 fn fresh_by_delay(
     namespace: &Namespace,
-    thresholds: &[&Thresholds],
+    visibility_times: &[&TimeToVisibility],
 ) -> BTreeMap<u64, Vec<(u64, u64)>> {
     let mut by_delay = BTreeMap::new();
 
-    let later = per_trial(thresholds, |trial| &trial.later);
+    let later = per_trial(visibility_times, |trial| &trial.later);
     for point in counts_on_grid(&later) {
         let mut counts = Vec::new();
-        for (fresh, trial) in point.by_trial.iter().zip(thresholds) {
+        for (fresh, trial) in point.by_trial.iter().zip(visibility_times) {
             counts.push((fresh.hits + trial.at_once, fresh.of + trial.at_once));
         }
         by_delay.insert(point.nanos, counts);
@@ -141,19 +148,24 @@ fn fresh_by_delay(
 
     // These counts are exact, so they replace those of the histogram.
     for (index, delay) in namespace.visibility.delays.iter().enumerate() {
-        let counts = per_trial(thresholds, |trial| {
-            (trial.at_once + trial.later_within(index), total(trial))
+        let counts = per_trial(visibility_times, |trial| {
+            (
+                trial.at_once + trial.later_within(index),
+                total_reads(trial),
+            )
         });
         by_delay.insert(delay.as_nanos(), counts);
     }
     by_delay.insert(
         0,
-        per_trial(thresholds, |trial| (trial.at_once, total(trial))),
+        per_trial(visibility_times, |trial| {
+            (trial.at_once, total_reads(trial))
+        }),
     );
 
     by_delay
 }
 
-fn total(thresholds: &Thresholds) -> u64 {
-    thresholds.at_once + thresholds.later.count()
+fn total_reads(visibility_times: &TimeToVisibility) -> u64 {
+    visibility_times.at_once + visibility_times.later.count()
 }

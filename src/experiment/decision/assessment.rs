@@ -6,10 +6,10 @@ use edgelag_base::NamespaceIx;
 use edgelag_model::case::{Case, MetricName, Objective, Rounds};
 use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
-use super::checks::{Check, Doubt, Status};
-use super::metrics::{CaseMetrics, MetricValue, Missing};
+use super::checks::{Check, InconclusiveReason, Status};
+use super::metrics::{CaseMetrics, MetricValue, MissingReason};
 use crate::summary::{CaseSummary, Overload};
-use crate::trials::{CaseTrials, lowest_idle_share};
+use crate::trials::{CaseTrials, min_idle_fraction};
 
 /// What is known about one case for the choice among cases.
 #[derive(Clone, PartialEq, Debug)]
@@ -26,7 +26,7 @@ pub struct Assessment {
     pub checks: Vec<Check>,
     /// The value of the objective, if the case has one. Of several namespaces or locations, it is
     /// the worst in the sense of the objective.
-    pub objective: Option<Result<MetricValue, Missing>>,
+    pub objective: Option<Result<MetricValue, MissingReason>>,
     /// The objective of the case, which `objective` is the value of.
     pub objective_definition: Option<Objective>,
     /// The published limits of its systems that the case exceeds.
@@ -43,19 +43,19 @@ pub struct Assessment {
 
 impl Assessment {
     /// Checks the thresholds of a case with these trials.
-    pub(crate) fn new(outcome: &CaseTrials, summary: &CaseSummary) -> Assessment {
-        let case = outcome.case;
+    pub(crate) fn new(trials: &CaseTrials, summary: &CaseSummary) -> Assessment {
+        let case = trials.case;
         if case.thresholds.is_empty() && case.objective.is_none() {
-            return Assessment::without_checks(outcome, summary);
+            return Assessment::without_checks(trials, summary);
         }
 
-        let summary = CaseSummary::for_thresholds(outcome);
-        Assessment::from_metrics(outcome, &CaseMetrics::new(case, &summary))
+        let summary = CaseSummary::for_thresholds(trials);
+        Assessment::from_metrics(trials, &CaseMetrics::new(case, &summary))
     }
 
     /// As [`Assessment::new`], given the metrics of the trials.
-    pub(super) fn from_metrics(outcome: &CaseTrials, metrics: &CaseMetrics) -> Assessment {
-        let case = outcome.case;
+    pub(super) fn from_metrics(trials: &CaseTrials, metrics: &CaseMetrics) -> Assessment {
+        let case = trials.case;
         let checks = case
             .thresholds
             .iter()
@@ -63,18 +63,19 @@ impl Assessment {
         let objective = case.objective.as_ref();
         Assessment {
             checks: checks.collect(),
-            objective: objective.map(|it| worst_part(metrics.parts(&it.selection), it)),
-            ..Assessment::without_checks(outcome, metrics.summary())
+            objective: objective
+                .map(|objective| worst_part(metrics.parts(&objective.selector), objective)),
+            ..Assessment::without_checks(trials, metrics.summary())
         }
     }
 
-    fn without_checks(outcome: &CaseTrials, summary: &CaseSummary) -> Assessment {
-        let case = outcome.case;
+    fn without_checks(trials: &CaseTrials, summary: &CaseSummary) -> Assessment {
+        let case = trials.case;
         Assessment {
             case: case.label.clone(),
-            trials: outcome.trials.len() as u32,
-            rounds: case.rounds.limited_to(outcome.affordable()),
-            budgets_spent: outcome.trials.len() as f64 / outcome.affordable(),
+            trials: trials.trials.len() as u32,
+            rounds: case.rounds.limited_to(trials.affordable_trial_count()),
+            budgets_spent: trials.trials.len() as f64 / trials.affordable_trial_count(),
             checks: Vec::new(),
             objective: None,
             objective_definition: case.objective.clone(),
@@ -84,9 +85,9 @@ impl Assessment {
                 None => summary.overload.clone(),
             },
             depends_on_assumed_capacity: summary.assumed_servers.is_some(),
-            waiting_fraction: 1.0 - lowest_idle_share(outcome),
+            waiting_fraction: 1.0 - min_idle_fraction(trials),
             utilization: summary
-                .of_metric_with_phases(MetricName::Utilization)
+                .metric_rows_with_phases(MetricName::Utilization)
                 .map(|row| row.estimate.value)
                 .reduce(f64::max),
         }
@@ -106,7 +107,7 @@ impl Assessment {
 
     /// The status of one of its checks, as files and tests report it: a case that is ruled out
     /// misses each of its thresholds.
-    pub fn status_of(&self, check: &Check) -> Status {
+    pub fn status_for(&self, check: &Check) -> Status {
         if self.is_ruled_out() {
             Status::Fail
         } else {
@@ -116,14 +117,14 @@ impl Assessment {
 
     /// Why one of its checks is inconclusive, or fails regardless of its value, as `thresholds.csv`
     /// names it.
-    pub fn reason_of(&self, check: &Check) -> Option<&'static str> {
+    pub fn reason_for(&self, check: &Check) -> Option<&'static str> {
         if self.is_forbidden() {
             return Some("not_allowed");
         }
         if self.overloaded.is_some() {
             return Some("overloaded");
         }
-        check.doubt.map(Doubt::name)
+        check.inconclusive_reason.map(InconclusiveReason::name)
     }
 
     /// Whether a system does not allow the settings, the data or the load of the case.
@@ -139,22 +140,22 @@ impl Assessment {
     /// Of the checks with the worst status, the check that uses most of its limit; `None` without
     /// thresholds.
     pub fn tightest(&self) -> Option<&Check> {
-        self.checks.iter().max_by(|a, b| a.by_gravity(b))
+        self.checks.iter().max_by(|a, b| a.cmp_severity(b))
     }
 
     /// Takes over whatever is worse in a case that has the same thresholds and objective.
-    pub(super) fn take_worse(&mut self, other: &Assessment) {
-        for (own, other) in self.checks.iter_mut().zip(&other.checks) {
-            if other.by_gravity(own).is_gt() {
-                own.clone_from(other);
+    pub(super) fn merge_worst(&mut self, other: &Assessment) {
+        for (current, other) in self.checks.iter_mut().zip(&other.checks) {
+            if other.cmp_severity(current).is_gt() {
+                current.clone_from(other);
             }
         }
-        if let (Some(objective), Some(own), Some(other)) = (
+        if let (Some(objective), Some(current), Some(other)) = (
             &self.objective_definition,
             &mut self.objective,
             &other.objective,
         ) {
-            *own = worst_part(vec![own.clone(), other.clone()], objective);
+            *current = worst_part(vec![current.clone(), other.clone()], objective);
         }
         self.depends_on_assumed_capacity |= other.depends_on_assumed_capacity;
         if self.overloaded.is_none() {
@@ -163,9 +164,9 @@ impl Assessment {
     }
 
     /// The greater one is ruled out, or else has the graver check.
-    pub(super) fn by_gravity(&self, other: &Assessment) -> Ordering {
+    pub(super) fn cmp_severity(&self, other: &Assessment) -> Ordering {
         let by_check = match (self.tightest(), other.tightest()) {
-            (Some(own), Some(other)) => own.by_gravity(other),
+            (Some(current), Some(other)) => current.cmp_severity(other),
             _ => Ordering::Equal,
         };
         self.is_ruled_out()
@@ -181,11 +182,11 @@ impl Assessment {
 
 /// The part with the highest cost. A part without a value may be the worst, so it comes first.
 fn worst_part(
-    parts: Vec<Result<MetricValue, Missing>>,
+    parts: Vec<Result<MetricValue, MissingReason>>,
     objective: &Objective,
-) -> Result<MetricValue, Missing> {
+) -> Result<MetricValue, MissingReason> {
     let values: Vec<MetricValue> = parts.into_iter().collect::<Result<_, _>>()?;
-    MetricValue::worst(values, |value| objective.cost(value)).ok_or(Missing::NotSimulated)
+    MetricValue::worst(values, |value| objective.cost(value)).ok_or(MissingReason::NotSimulated)
 }
 
 fn all_exceeded_limits(case: &Case) -> Vec<ExceededLimit> {

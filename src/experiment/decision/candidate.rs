@@ -3,12 +3,13 @@
 use itertools::Itertools;
 
 use edgelag_model::case::{
-    Better, Case, LocationFilter, MetricKey, MetricName, MetricSelector, Reach, Stat, UnknownQueue,
+    Case, LocationFilter, MetricKey, MetricName, MetricSelector, Polarity, QueueImpact, Stat,
+    UnmodeledQueue,
 };
 use edgelag_sim::oracle::Cause;
 
 use super::assessment::Assessment;
-use super::metrics::{CaseMetrics, Lack, MetricValue, Missing};
+use super::metrics::{CaseMetrics, MetricValue, MissingReason, UntestedReason};
 use crate::curves::Curves;
 use crate::scope::Scope;
 use crate::summary::CaseSummary;
@@ -50,21 +51,22 @@ impl<'a> Candidate<'a> {
     /// `cases` must not be empty.
     pub(super) fn new(cases: &[CaseResults<'a>]) -> Candidate<'a> {
         let mut cases = cases.to_vec();
-        cases.sort_by(|a, b| b.assessment.by_gravity(a.assessment));
+        cases.sort_by(|a, b| b.assessment.cmp_severity(a.assessment));
 
         let mut assessment = cases[0].assessment.clone();
         for other in &cases[1..] {
-            assessment.take_worse(other.assessment);
+            assessment.merge_worst(other.assessment);
         }
 
         // The case whose queue a sample can't reproduce is probably the worst of all.
         for (position, check) in assessment.checks.iter_mut().enumerate() {
-            let mut all = cases
+            let mut case_checks = cases
                 .iter()
-                .filter_map(|it| it.assessment.checks.get(position));
+                .filter_map(|results| results.assessment.checks.get(position));
             if let Ok(value) = &mut check.value
-                && !check.threshold.operator.sets_minimum()
-                && all.any(|it| it.value == Err(Missing::Untested(Lack::Queue)))
+                && !check.threshold.operator.is_lower_bound()
+                && case_checks
+                    .any(|other| other.value == Err(MissingReason::Untested(UntestedReason::Queue)))
             {
                 *value = value.clone().bounded_by(f64::INFINITY);
             }
@@ -86,36 +88,36 @@ impl<'a> Candidate<'a> {
     ///
     /// # Errors
     /// Why it has none. A value that is unknown in one case may be the worst of all.
-    pub fn value(&self, selection: impl Into<MetricSelector>) -> Result<MetricValue, Missing> {
-        let selection = selection.into();
+    pub fn value(&self, selector: impl Into<MetricSelector>) -> Result<MetricValue, MissingReason> {
+        let selector = selector.into();
 
         let mut values = Vec::new();
-        let mut reason = Missing::NotSimulated;
+        let mut reason = MissingReason::NotSimulated;
         for results in &self.cases {
-            match results.value(&selection) {
+            match results.value(&selector) {
                 Ok(value) => values.push(value),
                 Err(missing) if missing.is_inapplicable() => reason = missing,
                 Err(missing) => return Err(missing),
             }
         }
 
-        let sign = match selection.metric.better() {
-            Better::Higher => -1.0,
-            Better::Lower | Better::Neither => 1.0,
+        let sign = match selector.metric.polarity() {
+            Polarity::Higher => -1.0,
+            Polarity::Lower | Polarity::Neither => 1.0,
         };
         MetricValue::worst(values, |value| sign * value).ok_or(reason)
     }
 
     /// The main cause of [`Candidate::value`]; `None` if that is zero, or the metric has no causes.
-    pub fn main_cause(&self, selection: &MetricSelector) -> Option<MainCause> {
+    pub fn main_cause(&self, selector: &MetricSelector) -> Option<MainCause> {
         let cases = self.cases.iter();
         let (results, value) = cases
-            .filter_map(|results| Some((results, results.value(selection).ok()?)))
+            .filter_map(|results| Some((results, results.value(selector).ok()?)))
             .max_by(|(_, a), (_, b)| a.value().total_cmp(&b.value()))?;
         if value.value() == 0.0 {
             return None;
         }
-        results.main_cause(selection, &value)
+        results.main_cause(selector, &value)
     }
 
     /// Returns the name of busy servers whose capacity is only a preset's assumption.
@@ -126,9 +128,12 @@ impl<'a> Candidate<'a> {
     }
 
     /// The queue that a sample can't reproduce, unless it is overloaded, which is a result.
-    pub fn unknown_queue(&self) -> Option<&'a UnknownQueue> {
-        let mut queues = self.cases.iter().flat_map(|it| &it.summary.unknown_queue);
-        queues.find(|queue| queue.reach != Reach::Overload)
+    pub fn unmodeled_queue(&self) -> Option<&'a UnmodeledQueue> {
+        let mut queues = self
+            .cases
+            .iter()
+            .flat_map(|results| &results.summary.unmodeled_queue);
+        queues.find(|queue| queue.reach != QueueImpact::Overload)
     }
 }
 
@@ -138,26 +143,24 @@ impl<'a> CaseResults<'a> {
         CaseMetrics::new(self.case, self.summary)
     }
 
-    fn value(&self, selection: &MetricSelector) -> Result<MetricValue, Missing> {
-        self.metrics().get(selection)
+    fn value(&self, selector: &MetricSelector) -> Result<MetricValue, MissingReason> {
+        self.metrics().get(selector)
     }
 
-    fn main_cause(&self, selection: &MetricSelector, value: &MetricValue) -> Option<MainCause> {
+    fn main_cause(&self, selector: &MetricSelector, value: &MetricValue) -> Option<MainCause> {
         let scope = value.scope();
-        let cause = match selection.metric {
-            MetricKey::STALE_RATE => self.cause_of_stale_reads(&scope)?,
-            MetricKey::MAX_STALENESS => self.cause_of_longest_staleness(value)?,
-            MetricKey::LOST_WRITES | MetricKey::LOST_WRITE_RATE => self.cause_of_lost_writes(value),
+        let cause = match selector.metric {
+            MetricKey::STALE_RATE => self.stale_read_cause(&scope)?,
+            MetricKey::MAX_STALENESS => self.max_staleness_cause(value)?,
+            MetricKey::LOST_WRITES | MetricKey::LOST_WRITE_RATE => self.lost_write_cause(value),
             metric => {
-                let scopes = match &selection.locations {
+                let scopes = match &selector.locations {
                     LocationFilter::Side(codes) => {
-                        codes.iter().map(|it| scope.clone().at(it)).collect()
+                        codes.iter().map(|code| scope.clone().at(code)).collect()
                     }
                     _ => vec![scope],
                 };
-                return self
-                    .cause_of_failures(metric, &scopes)
-                    .map(MainCause::Failure);
+                return self.failure_cause(metric, &scopes).map(MainCause::Failure);
             }
         };
         Some(MainCause::Stale(cause))
@@ -165,18 +168,22 @@ impl<'a> CaseResults<'a> {
 
     /// The curves of the namespace and the location of a scope.
     fn curves_at(&self, scope: &Scope) -> Option<&'a Curves> {
-        let mut all = self.curves.iter();
-        let curves = all.find(|it| scope.namespace() == Some(&it.namespace))?;
+        let mut by_namespace = self.curves.iter();
+        let curves = by_namespace.find(|curves| scope.namespace() == Some(&curves.namespace))?;
         let mut parts = [curves].into_iter().chain(&curves.locations);
-        parts.find(|it| it.location.as_deref() == scope.location())
+        parts.find(|curves| curves.location.as_deref() == scope.location())
     }
 
     /// Causes are counted by location or by phase, but not by both.
-    fn cause_of_stale_reads(&self, scope: &Scope) -> Option<Cause> {
+    fn stale_read_cause(&self, scope: &Scope) -> Option<Cause> {
         let curves = self.curves_at(scope)?;
         let points = match scope.phase() {
             Some(phase) if Some(phase) != curves.phase.as_ref() => {
-                &curves.causes_by_phase.iter().find(|(it, _)| it == phase)?.1
+                &curves
+                    .causes_by_phase
+                    .iter()
+                    .find(|(other, _)| other == phase)?
+                    .1
             }
             _ => &curves.causes,
         };
@@ -185,43 +192,49 @@ impl<'a> CaseResults<'a> {
 
     /// The longest time is also known from writes that nobody has read. If no read came near it,
     /// it may have any cause.
-    fn cause_of_longest_staleness(&self, longest: &MetricValue) -> Option<Cause> {
+    fn max_staleness_cause(&self, longest: &MetricValue) -> Option<Cause> {
         let read = self.curves_at(&longest.scope())?.stalest_read?;
         (read.seconds > longest.value() / 2.0).then_some(read.cause)
     }
 
-    fn cause_of_lost_writes(&self, lost: &MetricValue) -> Cause {
-        let measure = MetricKey {
+    fn lost_write_cause(&self, lost_writes: &MetricValue) -> Cause {
+        let superseded_key = MetricKey {
             name: MetricName::SupersededWrites,
             ..MetricKey::LOST_WRITE_RATE
         };
         let mut namespaces = self.case.namespaces.iter();
-        let namespace = namespaces.find(|it| lost.namespace.as_ref() == Some(&it.name));
-        let scope = lost.scope().with_phase(None);
+        let namespace =
+            namespaces.find(|namespace| lost_writes.namespace.as_ref() == Some(&namespace.name));
+        let scope = lost_writes.scope().with_phase(None);
         let rate = |key| self.summary.get(&scope, key).map(|row| row.estimate.value);
-        match rate(measure).zip(rate(MetricKey::LOST_WRITE_RATE)) {
-            Some((superseded, all)) if superseded > all / 2.0 => Cause::WrongClock,
-            _ if namespace.is_some_and(|it| it.policy.failover_loses_writes()) => Cause::Promotion,
+        match rate(superseded_key).zip(rate(MetricKey::LOST_WRITE_RATE)) {
+            Some((superseded, total)) if superseded > total / 2.0 => Cause::WrongClock,
+            _ if namespace.is_some_and(|namespace| namespace.policy.failover_loses_writes()) => {
+                Cause::Promotion
+            }
             _ => Cause::LostWrite,
         }
     }
 
     /// The cause that the most operations or flows of a metric fail for.
-    fn cause_of_failures(&self, metric: MetricKey, scopes: &[Scope]) -> Option<Stat> {
-        let whole = metric;
-        if whole.stat.is_cause() {
+    fn failure_cause(&self, metric: MetricKey, scopes: &[Scope]) -> Option<Stat> {
+        let aggregate = metric;
+        if aggregate.stat.is_cause() {
             return None;
         }
 
         let failures = |cause: Stat| -> f64 {
-            let measures = metric.row_keys().into_iter().map(|it| it.with_stat(cause));
-            let rows = measures
+            let keys = metric
+                .row_keys()
+                .into_iter()
+                .map(|key| key.with_stat(cause));
+            let rows = keys
                 .cartesian_product(scopes)
-                .filter_map(|(it, scope)| self.summary.get(scope, it));
+                .filter_map(|(key, scope)| self.summary.get(scope, key));
             rows.map(|row| row.estimate.value * row.estimate.n as f64)
                 .sum()
         };
-        let causes = whole.definition().stats.iter().copied();
+        let causes = aggregate.definition().stats.iter().copied();
         causes
             .filter(|&stat| stat.is_cause() && failures(stat) > 0.0)
             .max_by(|&a, &b| failures(a).total_cmp(&failures(b)))

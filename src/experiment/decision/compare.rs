@@ -4,7 +4,7 @@
 use edgelag_model::case::Case;
 use edgelag_stats::{Difference, Outcomes, difference};
 
-use crate::summary::{CaseSummary, Row, Summary};
+use crate::summary::{CaseSummary, Summary, SummaryRow};
 use crate::trials::CaseTrials;
 
 /// The differences between the variants of a run.
@@ -12,16 +12,16 @@ use crate::trials::CaseTrials;
 pub struct Comparison {
     /// Each other variant compared with the first, in the order of the variants and of the first
     /// one's estimates.
-    pub rows: Vec<Compared>,
+    pub rows: Vec<MetricComparison>,
 }
 
 /// One metric of two variants.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Compared {
+pub struct MetricComparison {
     /// The estimate of the first variant.
-    pub a: Row,
+    pub a: SummaryRow,
     /// The estimate of the other variant.
-    pub b: Row,
+    pub b: SummaryRow,
     /// `b` minus `a`.
     pub difference: Difference,
     /// The verdict on the difference.
@@ -56,7 +56,7 @@ impl DifferenceVerdict {
 }
 
 /// One side of a comparison.
-pub(crate) struct Side<'c> {
+pub(crate) struct ComparisonSide<'c> {
     pub(crate) case: &'c Case,
     /// The combined fingerprint of its trials.
     pub(crate) fingerprint: u64,
@@ -64,51 +64,51 @@ pub(crate) struct Side<'c> {
 
 /// Compares each variant with the first one, in the namespaces, locations and metrics that both
 /// have. All variants must have the same trials; `summary` must be their summary.
-pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
+pub fn compare(variants: &[CaseTrials], summary: &Summary) -> Comparison {
     let mut sides = Vec::new();
-    for outcome in outcomes {
-        sides.push(Side {
-            case: outcome.case,
-            fingerprint: outcome.fingerprint(),
+    for trials in variants {
+        sides.push(ComparisonSide {
+            case: trials.case,
+            fingerprint: trials.fingerprint(),
         });
     }
     compare_sides(&sides, summary)
 }
 
 /// As [`compare`], without the trials themselves.
-pub(crate) fn compare_sides(sides: &[Side], summary: &Summary) -> Comparison {
+pub(crate) fn compare_sides(sides: &[ComparisonSide], summary: &Summary) -> Comparison {
     let mut rows = Vec::new();
-    let Some((first, others)) = sides.split_first() else {
+    let Some((baseline, others)) = sides.split_first() else {
         return Comparison { rows };
     };
-    let first_rows: Vec<&Row> = summary
-        .case(&first.case.label)
+    let baseline_rows: Vec<&SummaryRow> = summary
+        .case(&baseline.case.label)
         .into_iter()
         .flat_map(CaseSummary::reported_rows)
         .collect();
     for other in others {
-        let are_same_runs = first.fingerprint == other.fingerprint;
-        let outcomes = if are_same_runs {
+        let fingerprints_match = baseline.fingerprint == other.fingerprint;
+        let outcomes = if fingerprints_match {
             Outcomes::Identical
         } else {
             Outcomes::MayDiffer
         };
-        for &a in &first_rows {
+        for &a in &baseline_rows {
             let Some(b) = summary
                 .case(&other.case.label)
-                .and_then(|case| case.reported(a.scope(), a.measure()))
+                .and_then(|case| case.get_reported(a.scope(), a.metric_key()))
             else {
                 continue;
             };
-            let difference = difference(&a.sampled(), &b.sampled(), outcomes);
+            let difference = difference(&a.to_trial_estimate(), &b.to_trial_estimate(), outcomes);
             let is_identical =
-                are_same_runs && a.estimate == b.estimate && a.variation == b.variation;
+                fingerprints_match && a.estimate == b.estimate && a.variation == b.variation;
             let verdict = if is_identical {
                 DifferenceVerdict::Identical
             } else {
                 DifferenceVerdict::new(&difference)
             };
-            rows.push(Compared {
+            rows.push(MetricComparison {
                 a: a.clone(),
                 b: b.clone(),
                 difference,

@@ -23,7 +23,7 @@ pub struct Decision<'a> {
     /// The solutions of a search, or else the cases that pass and tie for the best objective.
     pub chosen: Vec<usize>,
     /// Whether the run passes; `None` without thresholds.
-    pub outcome: Option<Status>,
+    pub verdict: Option<Status>,
     /// Whether the cases are separate checks, so that the worst is the outcome. Otherwise they are
     /// alternatives, and the best is.
     pub each_must_pass: bool,
@@ -31,17 +31,21 @@ pub struct Decision<'a> {
 
 impl<'a> Decision<'a> {
     pub(crate) fn new(scenario: &Scenario, cases: &[CaseResults<'a>]) -> Decision<'a> {
-        let are_together = |a: &CaseResults, b: &CaseResults| {
-            let group = scenario.any_of_at(a.position);
-            group.is_some_and(|it| it.cases.contains(&b.position))
+        let in_same_group = |a: &CaseResults, b: &CaseResults| {
+            let group = scenario.any_of_group(a.position);
+            group.is_some_and(|group| group.cases.contains(&b.position))
         };
-        let candidates: Vec<_> = cases.chunk_by(are_together).map(Candidate::new).collect();
+        let candidates: Vec<_> = cases.chunk_by(in_same_group).map(Candidate::new).collect();
 
         let solutions = Solutions::new(scenario, |case| {
-            let found = candidates.binary_search_by_key(&case, Candidate::position);
-            found.ok().map(|at| (at, &candidates[at].assessment))
+            let lookup = candidates.binary_search_by_key(&case, Candidate::position);
+            lookup
+                .ok()
+                .map(|index| (index, &candidates[index].assessment))
         });
-        let objective = cases.iter().find_map(|it| it.case.objective.as_ref());
+        let objective = cases
+            .iter()
+            .find_map(|results| results.case.objective.as_ref());
 
         let mut decision = Decision {
             each_must_pass: objective.is_none() && solutions.is_none(),
@@ -49,15 +53,15 @@ impl<'a> Decision<'a> {
             objective,
             solutions,
             chosen: Vec::new(),
-            outcome: None,
+            verdict: None,
         };
         decision.chosen = decision.choose();
-        decision.outcome = decision.conclude();
+        decision.verdict = decision.conclude();
 
         // The placements that are no cases have had one trial at most, which rules out none of
         // them.
-        if scenario.placements.is_some() && decision.outcome == Some(Status::Fail) {
-            decision.outcome = Some(Status::Inconclusive);
+        if scenario.placements.is_some() && decision.verdict == Some(Status::Fail) {
+            decision.verdict = Some(Status::Inconclusive);
         }
         decision
     }
@@ -65,7 +69,11 @@ impl<'a> Decision<'a> {
     /// The thresholds of all cases, each once. Variants can have their own.
     pub fn thresholds(&self) -> Vec<&'a Threshold> {
         let mut thresholds = Vec::new();
-        for threshold in self.candidates.iter().flat_map(|it| &it.case().thresholds) {
+        for threshold in self
+            .candidates
+            .iter()
+            .flat_map(|candidate| &candidate.case().thresholds)
+        {
             if !thresholds.contains(&threshold) {
                 thresholds.push(threshold);
             }
@@ -74,9 +82,12 @@ impl<'a> Decision<'a> {
     }
 
     /// The metrics of `show` in all cases, each once.
-    pub fn shown(&self) -> Vec<&'a MetricSelector> {
-        let all = self.candidates.iter().flat_map(|it| &it.case().shown);
-        all.unique().collect()
+    pub fn shown_metrics(&self) -> Vec<&'a MetricSelector> {
+        let selectors = self
+            .candidates
+            .iter()
+            .flat_map(|candidate| &candidate.case().featured_metrics);
+        selectors.unique().collect()
     }
 
     /// The values that a search has found; none without a search.
@@ -88,7 +99,7 @@ impl<'a> Decision<'a> {
     pub fn with_status(&self, status: Status) -> Vec<usize> {
         let candidates = self.candidates.iter();
         candidates
-            .positions(|it| it.assessment.status() == status)
+            .positions(|candidate| candidate.assessment.status() == status)
             .collect()
     }
 
@@ -119,9 +130,12 @@ impl<'a> Decision<'a> {
     /// Whether a case has a clearly better objective than another.
     fn is_ahead(&self, case: usize, other: usize) -> bool {
         let values = self.ranked_value(case).zip(self.ranked_value(other));
-        values.zip(self.objective).is_some_and(|((a, b), it)| {
-            it.cost(a.value()) < it.cost(b.value()) && are_different(it.selection.metric, a, b)
-        })
+        values
+            .zip(self.objective)
+            .is_some_and(|((a, b), objective)| {
+                objective.cost(a.value()) < objective.cost(b.value())
+                    && are_different(objective.selector.metric, a, b)
+            })
     }
 
     fn choose(&self) -> Vec<usize> {
@@ -140,10 +154,10 @@ impl<'a> Decision<'a> {
         passing.sort_by(|a, b| cost(a).total_cmp(&cost(b)));
 
         // A wide interval must not carry a case past one that is clearly behind.
-        let tied = passing
+        let winners = passing
             .iter()
             .take_while(|&&case| !self.is_ahead(passing[0], case));
-        tied.copied().sorted().collect()
+        winners.copied().sorted().collect()
     }
 
     fn conclude(&self) -> Option<Status> {
@@ -152,11 +166,15 @@ impl<'a> Decision<'a> {
         }
 
         let statuses: Vec<Status> = match &self.solutions {
-            Some(solutions) => solutions.all.iter().map(|it| it.status).collect(),
+            Some(solutions) => solutions
+                .all
+                .iter()
+                .map(|solution| solution.status)
+                .collect(),
             None => self
                 .candidates
                 .iter()
-                .map(|it| it.assessment.status())
+                .map(|candidate| candidate.assessment.status())
                 .collect(),
         };
         let status = if self.each_must_pass {
@@ -169,9 +187,9 @@ impl<'a> Decision<'a> {
             return Some(status);
         }
 
-        let is_open =
+        let is_inconclusive =
             |&case: &usize| self.candidates[case].assessment.status() == Status::Inconclusive;
-        if self.chosen.is_empty() || self.rivals().iter().any(is_open) {
+        if self.chosen.is_empty() || self.rivals().iter().any(is_inconclusive) {
             return Some(Status::Inconclusive);
         }
         Some(Status::Pass)

@@ -1,6 +1,6 @@
 //! When two values of a metric differ.
 
-use edgelag_model::case::{Better, MetricKey, Unit};
+use edgelag_model::case::{MetricKey, Polarity, Unit};
 use edgelag_stats::{Outcomes, difference};
 
 use super::metrics::MetricValue;
@@ -38,15 +38,15 @@ fn difference_range(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> (f64
 
     // The bound on unseen events is far above any rare share, so it would make a cure tie with a
     // case that has stale reads in every trial.
-    let mut sampled = [a.sampled(), b.sampled()];
+    let mut estimates = [a.sampled(), b.sampled()];
     let has_many_trials = a.estimate.trials.min(b.estimate.trials) >= MANY_TRIALS;
     if has_many_trials && a.value() != b.value() {
-        for value in &mut sampled {
-            value.variation.independent_chances = None;
+        for value in &mut estimates {
+            value.variation.effective_sample_size = None;
         }
     }
 
-    let paired = difference(&sampled[0], &sampled[1], Outcomes::MayDiffer);
+    let paired = difference(&estimates[0], &estimates[1], Outcomes::MayDiffer);
     let (a, b) = (plausible_range(metric, a), plausible_range(metric, b));
     paired.interval.unwrap_or((b.0 - a.1, b.1 - a.0))
 }
@@ -65,13 +65,13 @@ fn plausible_range(metric: MetricKey, value: &MetricValue) -> (f64, f64) {
 
 /// Whether two values are far enough apart to matter, if both are exact.
 pub fn has_gap(metric: MetricKey, a: f64, b: f64) -> bool {
-    let has_resolution = matches!(metric.unit(), Unit::Share | Unit::Seconds);
+    let has_resolution = matches!(metric.unit(), Unit::Fraction | Unit::Seconds);
     if has_resolution && a.max(b) < RESOLUTION {
         return false;
     }
 
     // A hit ratio of 90% means twice as many misses as one of 95%.
-    let is_complement = metric.unit() == Unit::Share && metric.better() == Better::Higher;
+    let is_complement = metric.unit() == Unit::Fraction && metric.polarity() == Polarity::Higher;
     let (a, b) = if is_complement {
         (1.0 - a, 1.0 - b)
     } else {

@@ -4,11 +4,11 @@
 //! the six that doubling and bisecting would.
 
 use edgelag_model::case::{Case, MetricKey};
-use edgelag_plan::situations::peak_utilization;
-use edgelag_scenario::{Search, Series};
+use edgelag_plan::load_conditions::peak_utilization;
+use edgelag_scenario::{Search, SearchSeries};
 
 /// Latency and errors usually break their limits at about this utilization.
-const USUAL_LIMIT: f64 = 0.92;
+const TYPICAL_MAX_UTILIZATION: f64 = 0.92;
 
 /// Returns true if the search is for the least capacity.
 pub(super) fn minimizes_capacity(search: &Search) -> bool {
@@ -17,7 +17,7 @@ pub(super) fn minimizes_capacity(search: &Search) -> bool {
 
 /// Returns `None` if the offered load says nothing about the setting. `cases` must include those of
 /// the series at its start.
-pub(super) fn first_guess(search: &Search, series: &Series, cases: &[Case]) -> Option<f64> {
+pub(super) fn first_guess(search: &Search, series: &SearchSeries, cases: &[Case]) -> Option<f64> {
     let start = series
         .points
         .iter()
@@ -28,14 +28,14 @@ pub(super) fn first_guess(search: &Search, series: &Series, cases: &[Case]) -> O
         .iter()
         .flat_map(|case| &case.thresholds)
         .filter(|threshold| {
-            threshold.selection.metric == MetricKey::UTILIZATION
-                && !threshold.operator.sets_minimum()
+            threshold.selector.metric == MetricKey::UTILIZATION
+                && !threshold.operator.is_lower_bound()
         })
         .map(|threshold| threshold.limit)
         .reduce(f64::min);
 
     let guess = if minimizes_capacity(search) {
-        (start.value.number * utilization() / limit.unwrap_or(USUAL_LIMIT)).ceil()
+        (start.value.number * utilization() / limit.unwrap_or(TYPICAL_MAX_UTILIZATION)).ceil()
     } else if !search.minimize && search.name() == "traffic" {
         // Other thresholds may fail long before the machines are busy.
         start.value.number * limit? / utilization()

@@ -4,29 +4,30 @@ use indexmap::IndexMap;
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Better, Case, Combine, Coverage, Flow, Independent, LocationFilter, MetricKey, MetricName,
-    MetricSelector, OpLabel, Period, Phase, Population, Stage, Stat, Stream, WRITE_KINDS,
+    Aggregation, Case, ClientGroup, Flow, IndependenceUnit, LocationFilter, MetricKey, MetricName,
+    MetricSelector, OpLabel, Phase, Polarity, Stage, Stat, TimeCoverage, TimeFilter, TrafficStream,
+    WRITE_KINDS,
 };
 use edgelag_model::workload::OpKind;
-use edgelag_stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
+use edgelag_stats::{InterimAnalyses, IntervalEstimate, TrialEstimate, TrialVariation};
 
 use crate::scope::Scope;
-use crate::summary::{CaseSummary, Row};
+use crate::summary::{CaseSummary, SummaryRow};
 
 /// A time is shown as a lower bound if more than this share of it may have passed unseen.
-const NOTABLE_SHARE: f64 = 0.2;
+const MAX_UNOBSERVED_FRACTION: f64 = 0.2;
 /// Nor is it unless that is more than this many seconds: any traffic has short pauses.
-const NOTABLE_SECONDS: f64 = 1.0;
+const MAX_UNOBSERVED_SECONDS: f64 = 1.0;
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct MetricValue {
     /// The value in the metric's unit, with its interval. That of a maximum reaches up to a
     /// derived bound, if there is one.
-    pub estimate: Estimate,
+    pub estimate: IntervalEstimate,
     /// The deviations of the trials from the value.
     pub variation: TrialVariation,
     /// Whether the true value may lie far above this one, which is then shown as a lower bound.
-    pub is_at_least: bool,
+    pub is_lower_bound: bool,
     /// Whether the configuration guarantees the value: "never", as opposed to "none seen".
     pub is_guaranteed: bool,
     /// The namespace that has this value; `None` for shared servers, for flows, and for a sum over
@@ -42,13 +43,13 @@ pub struct MetricValue {
 
 /// Why a case has no value for a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Missing {
+pub enum MissingReason {
     /// The case lacks what the metric describes: servers, caches, such operations, an incident.
     NotSimulated,
     /// A namespace has no price.
     NoPrice,
     /// The run could not have shown a bad value.
-    Untested(Lack),
+    Untested(UntestedReason),
     /// The metric describes successful operations or flows, and there were none.
     NoResponses,
     /// A queue grows without bound, so the value would depend only on the trial length.
@@ -57,7 +58,7 @@ pub enum Missing {
 
 /// What a run lacks to test a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Lack {
+pub enum UntestedReason {
     /// Nothing was written, so nothing could be stale.
     Writes,
     /// Nothing was read, so caches held no old values.
@@ -65,7 +66,7 @@ pub enum Lack {
     /// A flow requires versions, but none of the changes that could make it fail was measured.
     Changes,
     /// Neither the workload nor a fault provokes a violation of the guarantee.
-    Provocation,
+    NotExercised,
     /// None of the operations that the metric describes was measured during a fault or a peak.
     Incident,
     /// The scenario has such operations or flows, but they're so rare that no trial measured one.
@@ -78,15 +79,15 @@ pub enum Lack {
     Queue,
 }
 
-impl Missing {
+impl MissingReason {
     /// Its name in files, such as `not_simulated`.
     pub fn name(self) -> &'static str {
         match self {
-            Missing::NotSimulated => "not_simulated",
-            Missing::NoPrice => "no_price",
-            Missing::Untested(_) => "untested",
-            Missing::NoResponses => "no_responses",
-            Missing::Overloaded => "overloaded",
+            MissingReason::NotSimulated => "not_simulated",
+            MissingReason::NoPrice => "no_price",
+            MissingReason::Untested(_) => "untested",
+            MissingReason::NoResponses => "no_responses",
+            MissingReason::Overloaded => "overloaded",
         }
     }
 
@@ -95,23 +96,25 @@ impl Missing {
     pub(super) fn is_inapplicable(self) -> bool {
         matches!(
             self,
-            Missing::NotSimulated
-                | Missing::Untested(Lack::Writes | Lack::Reads | Lack::Provocation)
+            MissingReason::NotSimulated
+                | MissingReason::Untested(
+                    UntestedReason::Writes | UntestedReason::Reads | UntestedReason::NotExercised
+                )
         )
     }
 }
 
 /// The value of a metric in one namespace, location and phase, or why there is none.
-pub(super) type MetricPart = Result<MetricValue, Missing>;
+pub(super) type MetricPart = Result<MetricValue, MissingReason>;
 
 impl MetricValue {
-    pub(super) fn new(sampled: SampledEstimate, scope: &Scope) -> MetricValue {
-        let estimate = sampled.estimate;
+    pub(super) fn new(trial_estimate: TrialEstimate, scope: &Scope) -> MetricValue {
+        let estimate = trial_estimate.estimate;
         MetricValue {
             estimate,
-            is_at_least: estimate.is_lower_bound(),
-            is_guaranteed: sampled.variation.is_exact,
-            variation: sampled.variation,
+            is_lower_bound: estimate.is_lower_bound(),
+            is_guaranteed: trial_estimate.variation.is_exact,
+            variation: trial_estimate.variation,
             namespace: scope.namespace().map(str::to_owned),
             flow: scope.flow().map(str::to_owned),
             location: scope.location().map(str::to_owned),
@@ -125,7 +128,7 @@ impl MetricValue {
     }
 
     /// Its namespace as files write it, which is `client.NAME` for flows; `None` for all together.
-    pub fn namespace_in_files(&self) -> Option<String> {
+    pub fn namespace_label(&self) -> Option<String> {
         match &self.flow {
             Some(client) => Some(Scope::for_flow(client).namespace_or_star().to_owned()),
             None => self.namespace.clone(),
@@ -139,7 +142,7 @@ impl MetricValue {
             (None, Some(name)) => Scope::for_namespace(name),
             (None, None) => Scope::ALL,
         };
-        narrowed(subject, self.location.as_deref(), self.phase.as_ref())
+        narrow_scope(subject, self.location.as_deref(), self.phase.as_ref())
     }
 
     /// Whether nothing limits how far above the estimate the true value lies.
@@ -149,9 +152,10 @@ impl MetricValue {
 
     /// A maximum that the trials observed, and that cannot exceed `bound`.
     pub(super) fn bounded_by(mut self, bound: f64) -> MetricValue {
-        let unseen = bound - self.value();
+        let gap = bound - self.value();
         self.estimate.interval = Some((self.value(), bound));
-        self.is_at_least = unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * self.value());
+        self.is_lower_bound =
+            gap > MAX_UNOBSERVED_SECONDS.max(MAX_UNOBSERVED_FRACTION * self.value());
         self
     }
 
@@ -171,8 +175,8 @@ impl MetricValue {
     }
 
     /// A copy of the estimate with its variation, as the functions of `stats` take it.
-    pub fn sampled(&self) -> SampledEstimate {
-        SampledEstimate {
+    pub fn sampled(&self) -> TrialEstimate {
+        TrialEstimate {
             estimate: self.estimate,
             variation: self.variation.clone(),
         }
@@ -180,14 +184,14 @@ impl MetricValue {
 
     /// The value with the highest `cost`; the first of equal ones.
     pub(super) fn worst(values: Vec<MetricValue>, cost: impl Fn(f64) -> f64) -> Option<Self> {
-        let lower_bounds = values.iter().filter(|value| value.is_at_least);
+        let lower_bounds = values.iter().filter(|value| value.is_lower_bound);
         let ceiling = lower_bounds.map(|value| value.range().1).reduce(f64::max);
-        let are_guaranteed = values.iter().all(|value| value.is_guaranteed);
+        let all_guaranteed = values.iter().all(|value| value.is_guaranteed);
 
         let by_cost =
             |a: &MetricValue, b: &MetricValue| cost(a.value()).total_cmp(&cost(b.value()));
         let mut worst = values.into_iter().rev().max_by(by_cost)?;
-        worst.is_guaranteed = are_guaranteed;
+        worst.is_guaranteed = all_guaranteed;
 
         // A lower bound may actually exceed all other values.
         let higher_is_worse = cost(1.0) > cost(0.0);
@@ -226,54 +230,61 @@ impl<'a> CaseMetrics<'a> {
     ///
     /// # Errors
     /// No selected namespace or location has a value, or the worst one may lack it.
-    pub fn get(&self, selection: impl Into<MetricSelector>) -> Result<MetricValue, Missing> {
-        let selection = selection.into();
-        let mut parts = self.parts(&selection);
+    pub fn get(&self, selector: impl Into<MetricSelector>) -> Result<MetricValue, MissingReason> {
+        let selector = selector.into();
+        let mut parts = self.parts(&selector);
 
         // An untested flow must not look good, but neither may it hide that another one fails.
         if parts.iter().flatten().any(|value| value.value() > 0.0) {
-            parts.retain(|part| *part != Err(Missing::Untested(Lack::Changes)));
+            parts.retain(|part| *part != Err(MissingReason::Untested(UntestedReason::Changes)));
         }
 
         // Nor may a phase in which everything fails hide a harm in another one.
-        if let Some(harm) = selection.metric.harm()
+        if let Some(alert) = selector.metric.alert_level()
             && parts
                 .iter()
                 .flatten()
-                .any(|value| value.value() >= harm.least())
+                .any(|value| value.value() >= alert.min_fraction())
         {
-            parts.retain(|part| *part != Err(Missing::NoResponses));
+            parts.retain(|part| *part != Err(MissingReason::NoResponses));
         }
 
         let reasons = parts.iter().filter_map(|part| part.as_ref().err().copied());
         let missing = reasons.min_by_key(|&reason| {
-            matches!(reason, Missing::Untested(Lack::Incident | Lack::Samples))
+            matches!(
+                reason,
+                MissingReason::Untested(UntestedReason::Incident | UntestedReason::Samples)
+            )
         });
 
-        let sign = match selection.metric.better() {
-            Better::Higher => -1.0,
-            Better::Lower | Better::Neither => 1.0,
+        let sign = match selector.metric.polarity() {
+            Polarity::Higher => -1.0,
+            Polarity::Lower | Polarity::Neither => 1.0,
         };
         let values = parts.into_iter().flatten().collect();
         let worst = MetricValue::worst(values, |value| sign * value);
 
         match (worst, missing) {
             // Only a threshold makes a claim about the incidents and clients that went unmeasured.
-            (Some(worst), None | Some(Missing::Untested(Lack::Incident | Lack::Samples))) => {
-                Ok(self.among_locations(worst, &selection.locations))
-            }
-            (_, missing) => Err(missing.unwrap_or(Missing::NotSimulated)),
+            (
+                Some(worst),
+                None
+                | Some(MissingReason::Untested(UntestedReason::Incident | UntestedReason::Samples)),
+            ) => Ok(self.correct_for_selection(worst, &selector.locations)),
+            (_, missing) => Err(missing.unwrap_or(MissingReason::NotSimulated)),
         }
     }
 
     /// The metric in each location that has a value, in the order of the case's locations.
-    pub fn by_location(&self, selection: impl Into<MetricSelector>) -> Vec<MetricValue> {
-        let selection = selection.into();
+    pub fn by_location(&self, selector: impl Into<MetricSelector>) -> Vec<MetricValue> {
+        let selector = selector.into();
         let mut values = Vec::new();
         for location in &self.case.locations {
-            let city = LocationFilter::One(location.name.clone());
-            let value = self.get(selection.clone().at_locations(city));
-            values.extend(value.map(|value| self.among_locations(value, &LocationFilter::Each)));
+            let filter = LocationFilter::One(location.name.clone());
+            let value = self.get(selector.clone().at_locations(filter));
+            values.extend(
+                value.map(|value| self.correct_for_selection(value, &LocationFilter::Each)),
+            );
         }
         values
     }
@@ -281,19 +292,20 @@ impl<'a> CaseMetrics<'a> {
     /// Widens the interval of a location of a sample, so that it holds even if the location was
     /// picked for its value. Each of many locations has few simulated operations, so one of them is
     /// far off.
-    pub(super) fn among_locations(
+    pub(super) fn correct_for_selection(
         &self,
         mut value: MetricValue,
         locations: &LocationFilter,
     ) -> MetricValue {
-        if self.case.sample.is_none() || *locations != LocationFilter::Each || value.is_at_least {
+        if self.case.sample.is_none() || *locations != LocationFilter::Each || value.is_lower_bound
+        {
             return value;
         }
 
-        let looks = value.variation.analyses.count() * self.case.locations.len() as u32;
+        let comparisons = value.variation.analyses.count() * self.case.locations.len() as u32;
         let widened = value
             .sampled()
-            .with_interim_interval(InterimAnalyses::new(looks));
+            .with_interim_interval(InterimAnalyses::new(comparisons));
         value.estimate = widened.estimate;
         value.variation = widened.variation;
         value
@@ -301,56 +313,58 @@ impl<'a> CaseMetrics<'a> {
 
     /// The metric in each selected namespace, location and phase; at least one part. Those to which
     /// the metric does not apply are left out, unless it applies to none.
-    pub(super) fn parts(&self, selection: &MetricSelector) -> Vec<MetricPart> {
-        if self.summary.is_invalid(selection.metric) {
-            return vec![Err(Missing::Overloaded)];
+    pub(super) fn parts(&self, selector: &MetricSelector) -> Vec<MetricPart> {
+        if self.summary.is_invalid(selector.metric) {
+            return vec![Err(MissingReason::Overloaded)];
         }
-        if let Some(queue) = &self.summary.unknown_queue
-            && queue.affects(selection.metric)
+        if let Some(queue) = &self.summary.unmodeled_queue
+            && queue.affects(selector.metric)
             && !self
                 .summary
-                .of_metric(selection.metric.name)
-                .any(|row| row.measure() == selection.metric)
+                .metric_rows(selector.metric.name)
+                .any(|row| row.metric_key() == selector.metric)
         {
-            return vec![Err(Missing::Untested(Lack::Queue))];
+            return vec![Err(MissingReason::Untested(UntestedReason::Queue))];
         }
 
         let mut parts = Vec::new();
-        for phase in self.phases_of(selection) {
-            for location in self.locations_of(selection) {
-                parts.extend(self.parts_at(selection, location, phase.as_ref()));
+        for phase in self.selected_phases(selector) {
+            for location in self.selected_locations(selector) {
+                parts.extend(self.parts_at(selector, location, phase.as_ref()));
             }
         }
 
-        if matches!(selection.locations, LocationFilter::Side(_)) {
-            parts = pooled(parts);
+        if matches!(selector.locations, LocationFilter::Side(_)) {
+            parts = pool_locations(parts);
         }
 
-        let applies = |part: &MetricPart| !matches!(part, Err(why) if why.is_inapplicable());
+        let applies = |part: &MetricPart| !matches!(part, Err(reason) if reason.is_inapplicable());
         if parts.iter().any(applies) {
             parts.retain(applies);
         }
         // Any other reason says more.
-        parts.retain(|part| !matches!(part, Err(Missing::NotSimulated)));
+        parts.retain(|part| !matches!(part, Err(MissingReason::NotSimulated)));
         if parts.is_empty() {
-            parts.push(Err(Missing::NotSimulated));
+            parts.push(Err(MissingReason::NotSimulated));
         }
         parts
     }
 
     /// The codes of the selected locations; `None` stands for all together.
-    fn locations_of<'s>(&'s self, selection: &'s MetricSelector) -> Vec<Option<&'s str>> {
-        match &selection.locations {
-            LocationFilter::One(code) if selection.metric.is_of_sites() => {
-                let all = &self.case.locations;
-                let within = all.iter().filter(|location| location.is_within(code, all));
-                within
+    fn selected_locations<'s>(&'s self, selector: &'s MetricSelector) -> Vec<Option<&'s str>> {
+        match &selector.locations {
+            LocationFilter::One(code) if selector.metric.is_server_metric() => {
+                let locations = &self.case.locations;
+                let members = locations
+                    .iter()
+                    .filter(|location| location.is_within(code, locations));
+                members
                     .map(|location| Some(location.name.as_str()))
                     .collect()
             }
             LocationFilter::One(code) => vec![Some(code)],
             LocationFilter::Side(codes) => codes.iter().map(|code| Some(code.as_str())).collect(),
-            LocationFilter::Together if !selection.metric.is_of_sites() => vec![None],
+            LocationFilter::Together if !selector.metric.is_server_metric() => vec![None],
             LocationFilter::Together | LocationFilter::Each => self
                 .case
                 .locations
@@ -361,22 +375,24 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// Returns the selected phases, where `None` is the whole run.
-    fn phases_of(&self, selection: &MetricSelector) -> Vec<Option<Phase>> {
-        let metric = selection.metric;
-        let has_phases = metric.coverage() == Coverage::Phase;
-        let phase = match &selection.period {
-            Period::Worst if metric.is_time_average() => return self.summary.judged_phases.clone(),
-            Period::Normal if has_phases => return vec![self.summary.normal_phase.clone()],
-            Period::Worst | Period::Normal => return vec![None],
-            Period::Phase(Phase {
+    fn selected_phases(&self, selector: &MetricSelector) -> Vec<Option<Phase>> {
+        let metric = selector.metric;
+        let has_phases = metric.coverage() == TimeCoverage::Phase;
+        let phase = match &selector.period {
+            TimeFilter::Worst if metric.is_time_average() => {
+                return self.summary.checked_phases.clone();
+            }
+            TimeFilter::Normal if has_phases => return vec![self.summary.normal_phase.clone()],
+            TimeFilter::Worst | TimeFilter::Normal => return vec![None],
+            TimeFilter::Phase(Phase {
                 incident: Some(name),
                 stage,
             }) => self.case.phase(*stage, name).ok(),
-            Period::Phase(phase) => Some(phase.clone()),
+            TimeFilter::Phase(phase) => Some(phase.clone()),
         };
 
         match phase {
-            Some(phase) if metric.coverage() != Coverage::Incident => vec![Some(phase)],
+            Some(phase) if metric.coverage() != TimeCoverage::Incident => vec![Some(phase)],
             // The worst value per incident is stored without a phase.
             Some(phase) if phase.stage == Stage::During => {
                 vec![phase.incident.is_some().then_some(phase)]
@@ -389,40 +405,40 @@ impl<'a> CaseMetrics<'a> {
         self.case.namespaces.iter().any(|namespace| {
             let scope = Scope::for_namespace(&namespace.name).in_phase(phase.clone());
             OpKind::ALL.into_iter().any(|kind| {
-                let answered = self.row(&scope, MetricKey::rate(kind, MetricName::Throughput));
-                answered.is_some() || self.has_no_responses(&scope, kind)
+                let throughput = self.row(&scope, MetricKey::rate(kind, MetricName::Throughput));
+                throughput.is_some() || self.all_failed(&scope, kind)
             })
         })
     }
 
     fn parts_at(
         &self,
-        selection: &MetricSelector,
+        selector: &MetricSelector,
         location: Option<&str>,
         phase: Option<&Phase>,
     ) -> Vec<MetricPart> {
-        let metric = selection.metric;
+        let metric = selector.metric;
         if metric.name == MetricName::Egress {
-            return self.values_of_rows(metric, &narrowed(Scope::ALL, location, phase));
+            return self.row_parts(metric, &narrow_scope(Scope::ALL, location, phase));
         }
-        if metric.is_of_sites() {
-            return self.parts_of_stations(selection, location, phase);
+        if metric.is_server_metric() {
+            return self.station_parts(selector, location, phase);
         }
-        if metric.is_of_flows() {
-            return self.parts_of_flows(selection, location, phase);
+        if metric.is_flow_metric() {
+            return self.flow_parts(selector, location, phase);
         }
 
         let mut parts = Vec::new();
         for (position, namespace) in self.case.namespaces.iter().enumerate() {
-            if selection
+            if selector
                 .namespace
                 .as_ref()
                 .is_some_and(|name| *name != namespace.name)
             {
                 continue;
             }
-            let scope = narrowed(Scope::for_namespace(&namespace.name), location, phase);
-            parts.extend(self.estimates_of_namespace(
+            let scope = narrow_scope(Scope::for_namespace(&namespace.name), location, phase);
+            parts.extend(self.namespace_parts(
                 metric,
                 NamespaceIx::from_position(position),
                 &scope,
@@ -430,44 +446,44 @@ impl<'a> CaseMetrics<'a> {
         }
 
         if metric.is_additive() && parts.len() > 1 {
-            return vec![total(parts)];
+            return vec![sum_parts(parts)];
         }
         parts
     }
 
-    fn estimates_of_namespace(
+    fn namespace_parts(
         &self,
         metric: MetricKey,
         index: NamespaceIx,
         scope: &Scope,
     ) -> Vec<MetricPart> {
-        match metric.definition().combine {
-            Combine::Sum => vec![total(self.values_of_rows(metric, scope))],
-            Combine::Pooled if metric.stat.is_rate() => vec![self.failed(metric, index, scope)],
-            Combine::Pooled => self.pooled_percentile(metric, scope),
-            Combine::Worst if metric == MetricKey::MAX_STALENESS => self.longest_staleness(scope),
-            Combine::Worst => self.values_of_rows(metric, scope),
+        match metric.definition().aggregation {
+            Aggregation::Sum => vec![sum_parts(self.row_parts(metric, scope))],
+            Aggregation::Pooled if metric.stat.is_rate() => {
+                vec![self.pooled_error_rate(metric, index, scope)]
+            }
+            Aggregation::Pooled => self.pooled_percentile(metric, scope),
+            Aggregation::Worst if metric == MetricKey::MAX_STALENESS => self.max_staleness(scope),
+            Aggregation::Worst => self.row_parts(metric, scope),
         }
     }
 
     /// Percentiles can't be pooled after the fact, so a mix of operations has its own row.
     fn pooled_percentile(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         if let Some(row) = self.row(scope, metric) {
-            return vec![Ok(MetricValue::new(row.sampled(), scope))];
+            return vec![Ok(MetricValue::new(row.to_trial_estimate(), scope))];
         }
 
         // A kind of write that's too rare to be seen doesn't change the whole mix.
-        let mut parts = self.values_of_rows(metric, scope);
+        let mut parts = self.row_parts(metric, scope);
         if parts.iter().any(Result::is_ok) {
-            parts.retain(|part| *part != Err(Missing::Untested(Lack::Samples)));
+            parts.retain(|part| *part != Err(MissingReason::Untested(UntestedReason::Samples)));
         }
         parts
     }
 
-    fn longest_staleness(&self, scope: &Scope) -> Vec<MetricPart> {
-        let parts = self
-            .values_of_rows(MetricKey::MAX_STALENESS, scope)
-            .into_iter();
+    fn max_staleness(&self, scope: &Scope) -> Vec<MetricPart> {
+        let parts = self.row_parts(MetricKey::MAX_STALENESS, scope).into_iter();
         let with_bound = |time: MetricValue| {
             let (_, bound) = time.range();
             time.bounded_by(bound)
@@ -476,18 +492,21 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// The metric at each station of a location that works for a selected namespace.
-    fn parts_of_stations(
+    fn station_parts(
         &self,
-        selection: &MetricSelector,
+        selector: &MetricSelector,
         location: Option<&str>,
         phase: Option<&Phase>,
     ) -> Vec<MetricPart> {
         let case = self.case;
         let is_selected = |position: &usize| {
             let name = &case.namespaces[*position].name;
-            selection.namespace.as_ref().is_none_or(|it| it == name)
+            selector
+                .namespace
+                .as_ref()
+                .is_none_or(|selected_name| selected_name == name)
         };
-        let selected: Vec<NamespaceIx> = (0..case.namespaces.len())
+        let namespaces: Vec<NamespaceIx> = (0..case.namespaces.len())
             .filter(is_selected)
             .map(NamespaceIx::from_position)
             .collect();
@@ -495,69 +514,70 @@ impl<'a> CaseMetrics<'a> {
         let mut parts = Vec::new();
         for station in &case.stations {
             if location == Some(case.locations[station.at].name.as_str())
-                && selected.iter().any(|&index| station.serves(index))
+                && namespaces.iter().any(|&index| station.serves(index))
             {
-                let scope = narrowed(Scope::from_station(case, station), None, phase);
-                parts.extend(self.values_of_rows(selection.metric, &scope));
+                let scope = narrow_scope(Scope::from_station(case, station), None, phase);
+                parts.extend(self.row_parts(selector.metric, &scope));
             }
         }
         parts
     }
 
     /// One part for each measure of the metric.
-    fn values_of_rows(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
+    fn row_parts(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         let mut parts = Vec::new();
-        for measure in metric.row_keys() {
-            parts.push(match self.row(scope, measure) {
-                Some(row) if row.estimate.value == 0.0 && self.lacks_writes(scope, measure) => {
-                    Err(Missing::Untested(Lack::Writes))
+        for key in metric.row_keys() {
+            parts.push(match self.row(scope, key) {
+                Some(row) if row.estimate.value == 0.0 && self.lacks_writes(scope, key) => {
+                    Err(MissingReason::Untested(UntestedReason::Writes))
                 }
-                Some(row) => Ok(MetricValue::new(row.sampled(), scope)),
-                None => Err(self.why_no_row(scope, measure)),
+                Some(row) => Ok(MetricValue::new(row.to_trial_estimate(), scope)),
+                None => Err(self.missing_row_reason(scope, key)),
             });
         }
         parts
     }
 
     /// The share of the metric's operations that got no response.
-    fn failed(&self, metric: MetricKey, index: NamespaceIx, scope: &Scope) -> MetricPart {
-        let failed = metric
+    fn pooled_error_rate(
+        &self,
+        metric: MetricKey,
+        index: NamespaceIx,
+        scope: &Scope,
+    ) -> MetricPart {
+        let rate = metric
             .row_keys()
             .into_iter()
-            .filter_map(|measure| self.error_rate(scope, measure))
-            .reduce(|all, next| all.pooled_with(&next))
-            .ok_or_else(|| self.why_no_operations(scope, &metric.row_keys()))?;
-        let is_exact = failed.estimate.value == 0.0 && self.case.rules_out(index, metric);
+            .filter_map(|key| self.error_rate(scope, key))
+            .reduce(|pool, next| pool.pooled_with(&next))
+            .ok_or_else(|| self.missing_ops_reason(scope, &metric.row_keys()))?;
+        let is_exact = rate.estimate.value == 0.0 && self.case.rules_out(index, metric);
         Ok(MetricValue::new(
-            if is_exact {
-                failed.into_exact()
-            } else {
-                failed
-            },
+            if is_exact { rate.into_exact() } else { rate },
             scope,
         ))
     }
 
-    fn error_rate(&self, scope: &Scope, measure: MetricKey) -> Option<SampledEstimate> {
-        if let Some(row) = self.row(scope, measure) {
-            return Some(row.sampled());
+    fn error_rate(&self, scope: &Scope, key: MetricKey) -> Option<TrialEstimate> {
+        if let Some(row) = self.row(scope, key) {
+            return Some(row.to_trial_estimate());
         }
 
         // The summary has no error rate if nothing failed or can fail.
         let throughput = MetricKey {
             name: MetricName::Throughput,
             stat: Stat::Rate,
-            ..measure
+            ..key
         };
-        let mut no_errors = self.row(scope, throughput)?.sampled();
+        let mut no_errors = self.row(scope, throughput)?.to_trial_estimate();
         no_errors.estimate.value = 0.0;
         no_errors.variation.deviations.fill(0.0);
         Some(no_errors)
     }
 
-    fn why_no_row(&self, scope: &Scope, measure: MetricKey) -> Missing {
+    fn missing_row_reason(&self, scope: &Scope, key: MetricKey) -> MissingReason {
         let whole_run = scope.clone().with_phase(None);
-        match (measure.name, measure.op) {
+        match (key.name, key.op) {
             (MetricName::Cost, OpLabel::All)
                 if self
                     .case
@@ -565,39 +585,37 @@ impl<'a> CaseMetrics<'a> {
                     .iter()
                     .all(|namespace| namespace.price.is_some()) =>
             {
-                Missing::Untested(Lack::SteadyState)
+                MissingReason::Untested(UntestedReason::SteadyState)
             }
-            (MetricName::Cost, OpLabel::All) => Missing::NoPrice,
-            _ if measure.definition().tested_by.needs_hazards() => {
-                Missing::Untested(Lack::Provocation)
+            (MetricName::Cost, OpLabel::All) => MissingReason::NoPrice,
+            _ if key.definition().tested_by.needs_hazards() => {
+                MissingReason::Untested(UntestedReason::NotExercised)
             }
             (_, OpLabel::Op(kind))
-                if self.has_no_responses(scope, kind)
-                    && (self.has_no_responses(&whole_run, kind)
-                        || self.row(&whole_run, measure).is_some()) =>
+                if self.all_failed(scope, kind)
+                    && (self.all_failed(&whole_run, kind)
+                        || self.row(&whole_run, key).is_some()) =>
             {
-                Missing::NoResponses
+                MissingReason::NoResponses
             }
-            (MetricName::Staleness, _) if measure.stat == Stat::Max => {
-                if self.lacks_writes(scope, measure) {
-                    Missing::Untested(Lack::Writes)
+            (MetricName::Staleness, _) if key.stat == Stat::Max => {
+                if self.lacks_writes(scope, key) {
+                    MissingReason::Untested(UntestedReason::Writes)
                 } else {
-                    Missing::Untested(Lack::Provocation)
+                    MissingReason::Untested(UntestedReason::NotExercised)
                 }
             }
             (MetricName::Staleness | MetricName::TVisibility, _)
-                if WRITE_KINDS
-                    .iter()
-                    .any(|&kind| self.has_no_responses(scope, kind)) =>
+                if WRITE_KINDS.iter().any(|&kind| self.all_failed(scope, kind)) =>
             {
-                Missing::NotSimulated
+                MissingReason::NotSimulated
             }
             (MetricName::Staleness | MetricName::TVisibility, _)
                 if scope.namespace().is_some_and(|name| {
                     self.is_unsampled(&Scope::for_namespace(name), OpLabel::AllWrites)
                 }) =>
             {
-                Missing::Untested(Lack::Samples)
+                MissingReason::Untested(UntestedReason::Samples)
             }
             (
                 MetricName::StaleRate
@@ -605,34 +623,30 @@ impl<'a> CaseMetrics<'a> {
                 | MetricName::Staleness
                 | MetricName::TVisibility,
                 _,
-            ) => self.why_no_operations(scope, &[measure]),
-            _ => Missing::NotSimulated,
+            ) => self.missing_ops_reason(scope, &[key]),
+            _ => MissingReason::NotSimulated,
         }
     }
 
     /// Tells operations that the case does not have from those that only missed an incident.
-    fn why_no_operations(&self, scope: &Scope, measures: &[MetricKey]) -> Missing {
-        if measures
-            .iter()
-            .any(|measure| self.is_unsampled(scope, measure.op))
-        {
-            return Missing::Untested(Lack::Samples);
+    fn missing_ops_reason(&self, scope: &Scope, keys: &[MetricKey]) -> MissingReason {
+        if keys.iter().any(|key| self.is_unsampled(scope, key.op)) {
+            return MissingReason::Untested(UntestedReason::Samples);
         }
 
         let Some(phase) = scope.phase() else {
-            return Missing::NotSimulated;
+            return MissingReason::NotSimulated;
         };
 
         let whole_run = scope.clone().with_phase(None);
-        let occurs = |&measure: &MetricKey| match measure.name {
-            MetricName::ErrorRate => self.error_rate(&whole_run, measure).is_some(),
-            _ => self.row(&whole_run, measure).is_some(),
+        let occurs = |&key: &MetricKey| match key.name {
+            MetricName::ErrorRate => self.error_rate(&whole_run, key).is_some(),
+            _ => self.row(&whole_run, key).is_some(),
         };
-        if matches!(phase.stage, Stage::During | Stage::BusiestHour) && measures.iter().any(occurs)
-        {
-            Missing::Untested(Lack::Incident)
+        if matches!(phase.stage, Stage::During | Stage::BusiestHour) && keys.iter().any(occurs) {
+            MissingReason::Untested(UntestedReason::Incident)
         } else {
-            Missing::NotSimulated
+            MissingReason::NotSimulated
         }
     }
 
@@ -644,9 +658,10 @@ impl<'a> CaseMetrics<'a> {
             _ => return false,
         };
         let whole_run = scope.clone().with_phase(None);
-        if kinds.iter().any(|&kind| {
-            self.has_answers(&whole_run, kind) || self.has_no_responses(&whole_run, kind)
-        }) {
+        if kinds
+            .iter()
+            .any(|&kind| self.has_responses(&whole_run, kind) || self.all_failed(&whole_run, kind))
+        {
             return false;
         }
 
@@ -654,25 +669,25 @@ impl<'a> CaseMetrics<'a> {
         case.namespace_indices()
             .filter(|&index| scope.namespace() == Some(&case.namespaces[index].name))
             .flat_map(|index| case.clients(index))
-            .filter(|clients| kinds.iter().any(|&kind| clients.mix.share(kind) > 0.0))
+            .filter(|clients| kinds.iter().any(|&kind| clients.mix.fraction(kind) > 0.0))
             .any(|clients| self.has_random_arrivals(clients, scope))
     }
 
     /// Returns true if more trials would bring operations of these clients at the scope's location.
-    fn has_random_arrivals(&self, clients: &Population, scope: &Scope) -> bool {
+    fn has_random_arrivals(&self, clients: &ClientGroup, scope: &Scope) -> bool {
         let is_replayed = self
             .case
-            .arriving(clients)
+            .arrival_source(clients)
             .streams
             .iter()
             .any(|stream| stream.process.is_replayed());
-        let is_in_scope = |stream: &Stream| {
+        let is_in_scope = |stream: &TrafficStream| {
             scope
                 .location()
                 .is_none_or(|code| self.case.locations[stream.location].name == code)
         };
         !is_replayed
-            && clients.fills_misses_of.is_none()
+            && clients.fills_misses_for.is_none()
             && clients
                 .streams
                 .iter()
@@ -680,29 +695,29 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// Whether the measure is about staleness, and the scenario never writes to the namespace.
-    fn lacks_writes(&self, scope: &Scope, measure: MetricKey) -> bool {
+    fn lacks_writes(&self, scope: &Scope, key: MetricKey) -> bool {
         let mut namespaces = (0..self.case.namespaces.len()).map(NamespaceIx::from_position);
         let is_named =
             |&index: &NamespaceIx| Some(&*self.case.namespaces[index].name) == scope.namespace();
-        measure.definition().tested_by.needs_writes()
+        key.definition().tested_by.needs_writes()
             && namespaces
                 .find(is_named)
                 .is_some_and(|index| self.case.write_rate(index) == 0.0)
     }
 
     /// Whether any operation of this kind succeeded.
-    pub(super) fn has_answers(&self, scope: &Scope, kind: OpKind) -> bool {
+    pub(super) fn has_responses(&self, scope: &Scope, kind: OpKind) -> bool {
         self.row(scope, MetricKey::rate(kind, MetricName::Throughput))
             .is_some_and(|row| row.estimate.value > 0.0)
     }
 
-    fn has_no_responses(&self, scope: &Scope, kind: OpKind) -> bool {
+    fn all_failed(&self, scope: &Scope, kind: OpKind) -> bool {
         self.row(scope, MetricKey::rate(kind, MetricName::ErrorRate))
             .is_some_and(|row| row.estimate.value == 1.0)
     }
 
-    pub(super) fn row(&self, scope: &Scope, measure: MetricKey) -> Option<&'a Row> {
-        self.summary.get(scope, measure)
+    pub(super) fn row(&self, scope: &Scope, key: MetricKey) -> Option<&'a SummaryRow> {
+        self.summary.get(scope, key)
     }
 }
 
@@ -710,23 +725,23 @@ impl<'a> CaseMetrics<'a> {
 impl CaseMetrics<'_> {
     /// One part for each selected flow. A flow that only writes, such as a deployment, is mostly
     /// the cause of what others experience. Beside them it counts only if it is named, or fails.
-    fn parts_of_flows(
+    fn flow_parts(
         &self,
-        selection: &MetricSelector,
+        selector: &MetricSelector,
         location: Option<&str>,
         phase: Option<&Phase>,
     ) -> Vec<MetricPart> {
-        if selection.namespace.is_some() {
+        if selector.namespace.is_some() {
             return Vec::new();
         }
-        let metric = selection.metric;
-        let flows = self.case.selected_flows(selection);
+        let metric = selector.metric;
+        let flows = self.case.selected_flows(selector);
         let has_readers = flows.iter().any(|flow| flow.has_reads());
 
         let mut parts = Vec::new();
         for flow in flows {
-            let scope = narrowed(Scope::for_flow(&flow.name), location, phase);
-            let part = self.part_of_flow(metric, flow, &scope);
+            let scope = narrow_scope(Scope::for_flow(&flow.name), location, phase);
+            let part = self.flow_part(metric, flow, &scope);
 
             let is_above_zero = part.as_ref().is_ok_and(|value| value.value() > 0.0);
             if flow.has_reads() || !has_readers || (metric.counts_failed_flows() && is_above_zero) {
@@ -736,25 +751,30 @@ impl CaseMetrics<'_> {
         parts
     }
 
-    fn part_of_flow(&self, metric: MetricKey, flow: &Flow, scope: &Scope) -> MetricPart {
+    fn flow_part(&self, metric: MetricKey, flow: &Flow, scope: &Scope) -> MetricPart {
         let Some(row) = self.row(scope, metric) else {
-            return Err(self.why_no_flow_row(metric, flow, scope));
+            return Err(self.missing_flow_row_reason(metric, flow, scope));
         };
 
         if row.estimate.value == 0.0 && self.lacks_changes(metric, &flow.name) {
-            return Err(Missing::Untested(Lack::Changes));
+            return Err(MissingReason::Untested(UntestedReason::Changes));
         }
-        Ok(MetricValue::new(row.sampled(), scope))
+        Ok(MetricValue::new(row.to_trial_estimate(), scope))
     }
 
     /// Whether the metric depends on changes, and none has put the flows of a client to the test.
     pub(super) fn lacks_changes(&self, metric: MetricKey, client: &str) -> bool {
         let changes = self.row(&Scope::for_flow(client), MetricKey::FLOW_CHANGES);
-        metric.definition().independent == Independent::Changes
+        metric.definition().independence_unit == IndependenceUnit::Changes
             && changes.is_some_and(|changes| changes.estimate.n == 0)
     }
 
-    fn why_no_flow_row(&self, metric: MetricKey, flow: &Flow, scope: &Scope) -> Missing {
+    fn missing_flow_row_reason(
+        &self,
+        metric: MetricKey,
+        flow: &Flow,
+        scope: &Scope,
+    ) -> MissingReason {
         let whole_run = Scope::for_flow(&flow.name);
         let has_row = |metric: MetricKey| self.row(&whole_run, metric).is_some();
         let is_during = scope
@@ -766,30 +786,30 @@ impl CaseMetrics<'_> {
             && self
                 .row(&scope.clone().with_phase(None), MetricKey::FLOW_FAILURES)
                 .is_none();
-        let users = &self.case.populations[flow.steps[0].population];
+        let users = &self.case.client_groups[flow.steps[0].client_group];
         if (!is_measured || is_missing_here) && self.has_random_arrivals(users, scope) {
-            return Missing::Untested(Lack::Samples);
+            return MissingReason::Untested(UntestedReason::Samples);
         }
 
         match metric.name {
-            _ if !is_measured => Missing::NotSimulated,
-            MetricName::FlowChanges | MetricName::FlowFallbacks => Missing::NotSimulated,
-            MetricName::FlowRetries if !flow.has_retries() => Missing::NotSimulated,
+            _ if !is_measured => MissingReason::NotSimulated,
+            MetricName::FlowChanges | MetricName::FlowFallbacks => MissingReason::NotSimulated,
+            MetricName::FlowRetries if !flow.has_retries() => MissingReason::NotSimulated,
             MetricName::FlowRetries | MetricName::FlowTime
                 if self.row(scope, MetricKey::FLOW_FAILURES).is_some() =>
             {
-                Missing::NoResponses
+                MissingReason::NoResponses
             }
-            _ if !has_row(metric) => Missing::Untested(Lack::Provocation),
+            _ if !has_row(metric) => MissingReason::Untested(UntestedReason::NotExercised),
             _ if is_during && self.row(&scope.clone().with_phase(None), metric).is_some() => {
-                Missing::Untested(Lack::Incident)
+                MissingReason::Untested(UntestedReason::Incident)
             }
-            _ => Missing::NotSimulated,
+            _ => MissingReason::NotSimulated,
         }
     }
 }
 
-fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> Scope {
+fn narrow_scope(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> Scope {
     if let Some(code) = location {
         scope = scope.at(code);
     }
@@ -801,7 +821,7 @@ fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> 
 
 /// The share over all locations, in each namespace and phase. A location without a value has no
 /// operations to add.
-fn pooled(parts: Vec<MetricPart>) -> Vec<MetricPart> {
+fn pool_locations(parts: Vec<MetricPart>) -> Vec<MetricPart> {
     if parts.iter().all(Result::is_err) {
         return parts;
     }
@@ -816,9 +836,9 @@ fn pooled(parts: Vec<MetricPart>) -> Vec<MetricPart> {
 
         // A guarantee holds for the whole namespace.
         if !pool.is_guaranteed {
-            let both = pool.sampled().pooled_with(&value.sampled());
-            pool.estimate = both.estimate;
-            pool.variation = both.variation;
+            let combined = pool.sampled().pooled_with(&value.sampled());
+            pool.estimate = combined.estimate;
+            pool.variation = combined.variation;
         }
     }
     pools.into_values().map(Ok).collect()
@@ -826,11 +846,11 @@ fn pooled(parts: Vec<MetricPart>) -> Vec<MetricPart> {
 
 /// The sum of rates or costs. What is not simulated adds nothing, but a missing price makes the
 /// whole bill unknown.
-fn total(parts: Vec<MetricPart>) -> MetricPart {
+fn sum_parts(parts: Vec<MetricPart>) -> MetricPart {
     let mut total: Option<MetricValue> = None;
     for part in parts {
         let value = match part {
-            Err(Missing::NotSimulated) => continue,
+            Err(MissingReason::NotSimulated) => continue,
             part => part?,
         };
         let Some(total) = &mut total else {
@@ -839,7 +859,7 @@ fn total(parts: Vec<MetricPart>) -> MetricPart {
         };
 
         let sum = total.sampled().plus(&value.sampled());
-        total.is_at_least |= value.is_at_least;
+        total.is_lower_bound |= value.is_lower_bound;
         total.is_guaranteed &= value.is_guaranteed;
         total.estimate = sum.estimate;
         total.variation = sum.variation;
@@ -847,5 +867,5 @@ fn total(parts: Vec<MetricPart>) -> MetricPart {
             total.namespace = None;
         }
     }
-    total.ok_or(Missing::NotSimulated)
+    total.ok_or(MissingReason::NotSimulated)
 }

@@ -17,41 +17,46 @@ use super::assessment::Assessment;
 const FINALISTS: usize = 8;
 /// Those may all have passed their one trial by luck. So the run also gets the best ones that used
 /// at most these shares of their limits; for 0, the one that used the least.
-const SAFER_SHARES: [f64; 4] = [0.97, 0.9, 0.75, 0.0];
+const FALLBACK_USAGE_CAPS: [f64; 4] = [0.97, 0.9, 0.75, 0.0];
 
 /// A search for the best placement, between its steps.
 #[derive(Debug)]
 pub struct PlacementSearch {
     placements: Placements,
-    tried: IndexMap<Vec<usize>, Score>,
+    scores: IndexMap<Vec<usize>, Score>,
 }
 
 /// How a placement has fared in one trial. Lower is better.
 #[derive(Clone, Copy, Debug)]
 struct Score {
     /// How much of its tightest limit it uses.
-    used: f64,
+    limit_usage: f64,
     cost: f64,
 }
 
 impl Score {
     fn new(assessment: &Assessment) -> Score {
-        let used = match assessment.tightest() {
+        let limit_usage = match assessment.tightest() {
             _ if assessment.is_ruled_out() => f64::INFINITY,
-            Some(check) => check.used,
+            Some(check) => check.limit_usage,
             None => 0.0,
         };
         let objective = assessment.objective_definition.as_ref();
         let cost = objective.zip(assessment.objective_value());
         Score {
-            used,
-            cost: cost.map_or(f64::INFINITY, |(it, value)| it.cost(value.value())),
+            limit_usage,
+            cost: cost.map_or(f64::INFINITY, |(objective, value)| {
+                objective.cost(value.value())
+            }),
         }
     }
 
     /// Up to the `allowed` share of the limits, only the cost counts.
-    fn compare(&self, other: &Score, allowed: f64) -> Ordering {
-        let by_excess = self.used.max(allowed).total_cmp(&other.used.max(allowed));
+    fn compare(&self, other: &Score, usage_cap: f64) -> Ordering {
+        let by_excess = self
+            .limit_usage
+            .max(usage_cap)
+            .total_cmp(&other.limit_usage.max(usage_cap));
         by_excess.then(self.cost.total_cmp(&other.cost))
     }
 }
@@ -64,80 +69,93 @@ impl PlacementSearch {
     pub fn new(placements: &Placements) -> PlacementSearch {
         PlacementSearch {
             placements: placements.clone(),
-            tried: IndexMap::new(),
+            scores: IndexMap::new(),
         }
     }
 
     /// The placements to try next; `None` if the search is over.
     pub fn next_step(&self) -> Option<Shortlist> {
-        let room = Self::BUDGET
-            .checked_sub(self.tried.len())
-            .filter(|&it| it > 0)?;
+        let remaining_budget = Self::BUDGET
+            .checked_sub(self.scores.len())
+            .filter(|&count| count > 0)?;
 
         let mut placements = vec![self.placements.first()];
-        if !self.tried.is_empty() {
+        if !self.scores.is_empty() {
             let moves = self
                 .ranked(1.0)
                 .cartesian_product(0..self.placements.choose);
             let mut steps = moves.map(|(from, replica)| self.untried_moves(from, replica));
             placements = steps.find(|step| !step.is_empty())?;
         }
-        placements.truncate(room);
+        placements.truncate(remaining_budget);
         Some(Shortlist {
             placements,
-            tried: self.tried.len(),
+            tried: self.scores.len(),
         })
     }
 
     /// Adds the results of a step, with one assessment for each case of its scenario.
-    pub fn add(&mut self, step: Shortlist, scenario: &Scenario, assessments: &[Assessment]) {
+    pub fn record_step(
+        &mut self,
+        step: Shortlist,
+        scenario: &Scenario,
+        assessments: &[Assessment],
+    ) {
         for (position, placement) in step.placements.into_iter().enumerate() {
             // With `any_of` in a fault, a placement has several cases, and the worst one counts.
             let cases = scenario
                 .axes
                 .iter()
                 .flat_map(|axis| axis.indices.iter().zip(assessments));
-            let own = cases.filter(|&(&index, _)| index == position);
-            let worst = own.map(|(_, it)| Score::new(it)).reduce(|a, b| Score {
-                used: a.used.max(b.used),
-                cost: a.cost.max(b.cost),
-            });
+            let placement_cases = cases.filter(|&(&index, _)| index == position);
+            let worst = placement_cases
+                .map(|(_, assessment)| Score::new(assessment))
+                .reduce(|a, b| Score {
+                    limit_usage: a.limit_usage.max(b.limit_usage),
+                    cost: a.cost.max(b.cost),
+                });
 
-            let unknown = Score {
-                used: f64::INFINITY,
+            let unknown_score = Score {
+                limit_usage: f64::INFINITY,
                 cost: f64::INFINITY,
             };
-            self.tried.insert(placement, worst.unwrap_or(unknown));
+            self.scores
+                .insert(placement, worst.unwrap_or(unknown_score));
         }
     }
 
     /// The best placements so far.
     pub fn finalists(&self) -> Shortlist {
         let best = self.ranked(1.0).take(FINALISTS);
-        let safer = SAFER_SHARES.iter().filter_map(|&it| self.ranked(it).next());
+        let fallbacks = FALLBACK_USAGE_CAPS
+            .iter()
+            .filter_map(|&cap| self.ranked(cap).next());
         Shortlist {
-            placements: best.chain(safer).unique().cloned().collect(),
-            tried: self.tried.len(),
+            placements: best.chain(fallbacks).unique().cloned().collect(),
+            tried: self.scores.len(),
         }
     }
 
-    fn ranked(&self, allowed: f64) -> impl Iterator<Item = &Vec<usize>> {
+    fn ranked(&self, usage_cap: f64) -> impl Iterator<Item = &Vec<usize>> {
         let sorted = self
-            .tried
+            .scores
             .iter()
-            .sorted_by(|(_, a), (_, b)| a.compare(b, allowed));
+            .sorted_by(|(_, a), (_, b)| a.compare(b, usage_cap));
         sorted.map(|(placement, _)| placement)
     }
 
     /// The new placements that differ from another only in the replica at this position.
     fn untried_moves(&self, from: &[usize], replica: usize) -> Vec<Vec<usize>> {
-        let free = (0..self.placements.locations).filter(|it| !from.contains(it));
-        let moved = free.map(|location| {
+        let free_locations =
+            (0..self.placements.locations).filter(|location| !from.contains(location));
+        let neighbors = free_locations.map(|location| {
             let mut placement = from.to_vec();
             placement[replica] = location;
             placement.sort_unstable();
             placement
         });
-        moved.filter(|it| !self.tried.contains_key(it)).collect()
+        neighbors
+            .filter(|placement| !self.scores.contains_key(placement))
+            .collect()
     }
 }

@@ -7,7 +7,7 @@ use edgelag_model::case::{MetricKey, MetricName, Unit};
 /// Shares and seconds below this are too small to show: 0.01% and 0.1 ms.
 pub(super) const RESOLUTION: f64 = 1e-4;
 /// Shares above this are rounded by their distance from 100%.
-const NEARLY_ALL: f64 = 0.99;
+const NINES_CUTOFF: f64 = 0.99;
 /// A value gets at most this many more digits to distinguish it from a limit.
 pub const MAX_EXTRA_DIGITS: u8 = 3;
 
@@ -18,7 +18,7 @@ pub struct Rounded {
     pub number: f64,
     /// Whether the value is so close to 0 or to 100% that `number` is only a bound.
     pub bound: Option<Bound>,
-    pub scale: Scale,
+    pub scale: UnitScale,
 }
 
 /// On which side of a number a value lies.
@@ -32,55 +32,59 @@ pub enum Bound {
 
 /// A multiple of a metric's base unit, such as milliseconds or megabytes.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub struct Scale {
+pub struct UnitScale {
     /// The text after the digits, including any space.
     pub suffix: &'static str,
     /// The size of one such unit, in base units.
     pub size: f64,
     /// The smallest value that uses this scale, in base units.
-    from: f64,
+    min_value: f64,
 }
 
-impl Scale {
-    const TIMES: [Scale; 5] = [
-        Scale::new(" ms", 1e-3, 0.0),
-        Scale::new(" s", 1.0, 0.9995),
-        Scale::new(" min", 60.0, 600.0),
-        Scale::new(" h", 3_600.0, 7_200.0),
-        Scale::new(" days", 86_400.0, 172_800.0),
+impl UnitScale {
+    const TIMES: [UnitScale; 5] = [
+        UnitScale::new(" ms", 1e-3, 0.0),
+        UnitScale::new(" s", 1.0, 0.9995),
+        UnitScale::new(" min", 60.0, 600.0),
+        UnitScale::new(" h", 3_600.0, 7_200.0),
+        UnitScale::new(" days", 86_400.0, 172_800.0),
     ];
-    const RATES: [Scale; 4] = [
-        Scale::new("/day", 1.0 / 86_400.0, 0.0),
-        Scale::new("/h", 1.0 / 3_600.0, 0.99 / 3_600.0),
-        Scale::new("/min", 1.0 / 60.0, 0.99 / 60.0),
-        Scale::new("/s", 1.0, 0.99),
+    const RATES: [UnitScale; 4] = [
+        UnitScale::new("/day", 1.0 / 86_400.0, 0.0),
+        UnitScale::new("/h", 1.0 / 3_600.0, 0.99 / 3_600.0),
+        UnitScale::new("/min", 1.0 / 60.0, 0.99 / 60.0),
+        UnitScale::new("/s", 1.0, 0.99),
     ];
-    const BYTES: [Scale; 5] = [
-        Scale::new(" B", 1.0, 0.0),
-        Scale::new(" kB", 1e3, 999.5),
-        Scale::new(" MB", 1e6, 999.5e3),
-        Scale::new(" GB", 1e9, 999.5e6),
-        Scale::new(" TB", 1e12, 999.5e9),
+    const BYTES: [UnitScale; 5] = [
+        UnitScale::new(" B", 1.0, 0.0),
+        UnitScale::new(" kB", 1e3, 999.5),
+        UnitScale::new(" MB", 1e6, 999.5e3),
+        UnitScale::new(" GB", 1e9, 999.5e6),
+        UnitScale::new(" TB", 1e12, 999.5e9),
     ];
-    const PERCENT: Scale = Scale::new("%", 0.01, 0.0);
-    const PLAIN: Scale = Scale::new("", 1.0, 0.0);
+    const PERCENT: UnitScale = UnitScale::new("%", 0.01, 0.0);
+    const PLAIN: UnitScale = UnitScale::new("", 1.0, 0.0);
 
-    const fn new(suffix: &'static str, size: f64, from: f64) -> Scale {
-        Scale { suffix, size, from }
+    const fn new(suffix: &'static str, size: f64, min_value: f64) -> UnitScale {
+        UnitScale {
+            suffix,
+            size,
+            min_value,
+        }
     }
 
     /// Picks the scale in which `value` is easiest to read. Zero keeps the base unit.
-    pub fn for_value(unit: Unit, value: f64) -> Scale {
-        let scales: &[Scale] = match unit {
-            Unit::Seconds => &Scale::TIMES,
-            Unit::PerSecond => &Scale::RATES,
-            Unit::Bytes | Unit::BytesPerSecond => &Scale::BYTES,
-            Unit::Share => return Scale::PERCENT,
-            Unit::Count | Unit::Dollars => return Scale::PLAIN,
+    pub fn for_value(unit: Unit, value: f64) -> UnitScale {
+        let scales: &[UnitScale] = match unit {
+            Unit::Seconds => &UnitScale::TIMES,
+            Unit::PerSecond => &UnitScale::RATES,
+            Unit::Bytes | Unit::BytesPerSecond => &UnitScale::BYTES,
+            Unit::Fraction => return UnitScale::PERCENT,
+            Unit::Count | Unit::Dollars => return UnitScale::PLAIN,
         };
 
         let magnitude = if value == 0.0 { 1.0 } else { value.abs() };
-        let largest = scales.iter().rfind(|scale| magnitude >= scale.from);
+        let largest = scales.iter().rfind(|scale| magnitude >= scale.min_value);
         *largest.unwrap_or(&scales[0])
     }
 }
@@ -99,14 +103,14 @@ impl Rounded {
     /// Rounds a value in seconds, a share from 0 to 1, or any other number.
     pub fn new(unit: Unit, value: f64, extra_digits: u8) -> Rounded {
         let is_too_small = |value: f64| extra_digits == 0 && value > 0.0 && value < RESOLUTION;
-        let has_resolution = matches!(unit, Unit::Share | Unit::Seconds);
+        let has_resolution = matches!(unit, Unit::Fraction | Unit::Seconds);
         if has_resolution && is_too_small(value) {
             return Rounded {
                 bound: Some(Bound::Below),
                 ..Rounded::new(unit, RESOLUTION, 1)
             };
         }
-        if unit == Unit::Share && is_too_small(1.0 - value) {
+        if unit == Unit::Fraction && is_too_small(1.0 - value) {
             return Rounded {
                 bound: Some(Bound::Above),
                 ..Rounded::new(unit, 1.0 - RESOLUTION, 1)
@@ -115,15 +119,15 @@ impl Rounded {
 
         let scale = match unit {
             // Measured rates are easier to compare in one unit, for as long as that stays readable.
-            Unit::PerSecond if value >= 0.01 => Scale::for_value(unit, 1.0),
-            _ => Scale::for_value(unit, value),
+            Unit::PerSecond if value >= 0.01 => UnitScale::for_value(unit, 1.0),
+            _ => UnitScale::for_value(unit, value),
         };
         let number = match unit {
-            Unit::Share if value > NEARLY_ALL && value < 1.0 => {
-                let decimals = decimals_of(100.0 - 100.0 * value, extra_digits) - 1;
+            Unit::Fraction if value > NINES_CUTOFF && value < 1.0 => {
+                let decimals = decimal_places(100.0 - 100.0 * value, extra_digits) - 1;
                 round_to(100.0 * value, decimals)
             }
-            Unit::Share => round(100.0 * value, extra_digits),
+            Unit::Fraction => round(100.0 * value, extra_digits),
             _ => round(value / scale.size, extra_digits),
         };
         Rounded {
@@ -146,14 +150,14 @@ fn round(number: f64, extra_digits: u8) -> f64 {
     if number == 0.0 || !number.is_finite() {
         return number;
     }
-    round_to(number, decimals_of(number, extra_digits))
+    round_to(number, decimal_places(number, extra_digits))
 }
 
 /// The decimals of the last significant digit; negative for tens, hundreds and so on.
-fn decimals_of(number: f64, extra_digits: u8) -> i32 {
+fn decimal_places(number: f64, extra_digits: u8) -> i32 {
     let digits = if number.abs() >= 100.0 { 3 } else { 2 };
-    let first_location = log10(number.abs()).floor() as i32;
-    digits + i32::from(extra_digits) - 1 - first_location
+    let exponent = log10(number.abs()).floor() as i32;
+    digits + i32::from(extra_digits) - 1 - exponent
 }
 
 fn round_to(number: f64, decimals: i32) -> f64 {

@@ -11,20 +11,20 @@ use serde::Serialize;
 use edgelag_base::Duration;
 use edgelag_model::case::Case;
 use edgelag_scenario::text::parse_quantity;
-use edgelag_scenario::{Scale, Scenario, Search, SearchNumber, SearchValue, Series};
+use edgelag_scenario::{Scenario, Search, SearchNumber, SearchSeries, SearchValue, SettingScale};
 
 use super::assessment::Assessment;
 use super::checks::Status;
 use crate::decision::first_guess::{first_guess, minimizes_capacity};
-use crate::decision::metrics::{Lack, Missing};
+use crate::decision::metrics::{MissingReason, UntestedReason};
 
 /// Bisection ends when two values are within this factor.
 const RESOLUTION: f64 = 1.02;
 
 /// How far the search moves from its start, as a factor. Beyond the limit, values tend to get
 /// expensive, while on the safe side they are the only chance of a result.
-const REACH_OF_BETTER: f64 = 4_096.0;
-const REACH_OF_WORSE: f64 = 1e6;
+const MAX_BETTER_FACTOR: f64 = 4_096.0;
+const MAX_WORSE_FACTOR: f64 = 1e6;
 
 /// The first step is short, because the scenario's value is usually a good guess.
 const MIN_STEP: f64 = 2.0;
@@ -45,18 +45,18 @@ const MAX_VALUES: usize = 40;
 
 /// A value of the setting, and how it fared.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Attempt {
+pub struct SearchAttempt {
     /// The value.
     pub value: SearchNumber,
     /// Its result, or why the scenario or its system does not allow it.
-    pub outcome: Result<Tested, String>,
+    pub outcome: Result<TestedValue, String>,
     /// Whether edgelag can't simulate it, although the real system might pass.
     is_untestable: bool,
 }
 
 /// The result of a value that was simulated.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Tested {
+pub struct TestedValue {
     /// Its case; of several, the worst.
     pub case: usize,
     /// Whether it passes all thresholds.
@@ -64,8 +64,8 @@ pub struct Tested {
     /// The thresholds that it does not pass, as the user wrote them, and `None` if it is
     /// overloaded.
     unmet: Vec<Option<String>>,
-    /// See [`Check::used`](super::checks::Check::used).
-    used: f64,
+    /// See [`Check::limit_usage`](super::checks::Check::limit_usage).
+    limit_usage: f64,
     /// Whether it is inconclusive although it has spent its whole budget.
     is_exhausted: bool,
     /// The fraction of a case's budget that it took. Zero with a fixed number of trials.
@@ -76,20 +76,20 @@ pub struct Tested {
     waiting_fraction: f64,
 }
 
-impl Attempt {
-    fn tested(&self) -> Option<&Tested> {
+impl SearchAttempt {
+    fn tested(&self) -> Option<&TestedValue> {
         self.outcome.as_ref().ok()
     }
 
     /// Whether it was simulated, with this result.
     pub fn has_status(&self, status: Status) -> bool {
-        self.tested().is_some_and(|it| it.status == status)
+        self.tested().is_some_and(|result| result.status == status)
     }
 }
 
-impl Tested {
+impl TestedValue {
     /// `position` is what the result calls the case. Fails if its system does not allow it.
-    fn new(position: usize, case: &Case, assessment: &Assessment) -> Result<Tested, String> {
+    fn new(case_index: usize, case: &Case, assessment: &Assessment) -> Result<TestedValue, String> {
         if let Some(limit) = assessment.exceeded_limits.first() {
             return Err(limit.text.clone());
         }
@@ -98,29 +98,28 @@ impl Tested {
         let checks = assessment
             .checks
             .iter()
-            .filter(|it| it.status != Status::Pass);
+            .filter(|check| check.status != Status::Pass);
         let mut unmet: Vec<_> = checks
             .map(|check| Some(check.threshold.text.clone()))
             .collect();
         unmet.extend(assessment.overloaded.as_ref().map(|_| None));
 
-        let used = match assessment.tightest() {
-            Some(check) if !assessment.is_ruled_out() => check.used,
+        let limit_usage = match assessment.tightest() {
+            Some(check) if !assessment.is_ruled_out() => check.limit_usage,
             _ => f64::INFINITY,
         };
-        Ok(Tested {
-            case: position,
+        Ok(TestedValue {
+            case: case_index,
             status,
             unmet,
-            used,
+            limit_usage,
             is_exhausted: status == Status::Inconclusive
                 && case.rounds.fixed_trials().is_none()
                 && assessment.trials == assessment.rounds.last(),
             has_unknown_queue: status == Status::Inconclusive
-                && assessment
-                    .checks
-                    .iter()
-                    .any(|check| check.value == Err(Missing::Untested(Lack::Queue))),
+                && assessment.checks.iter().any(|check| {
+                    check.value == Err(MissingReason::Untested(UntestedReason::Queue))
+                }),
             utilization: assessment.utilization,
             waiting_fraction: assessment.waiting_fraction,
             budget_spent: match case.rounds.fixed_trials() {
@@ -132,25 +131,28 @@ impl Tested {
 
     /// Whether it is far within its limit, and inconclusive only because it has too few events for
     /// a narrow interval. Values closer to the limit have more, and may pass.
-    fn is_far_within(&self) -> bool {
-        const SHARE_OF_LIMIT: f64 = 0.5;
+    fn is_inconclusive_with_headroom(&self) -> bool {
+        const MAX_LIMIT_USAGE: f64 = 0.5;
 
-        self.is_exhausted && self.used < SHARE_OF_LIMIT
+        self.is_exhausted && self.limit_usage < MAX_LIMIT_USAGE
     }
 
     /// Returns true if the two results are practically the same.
-    fn is_like(&self, other: &Tested) -> bool {
-        self.unmet == other.unmet && are_close(self.used, other.used)
+    fn is_similar_to(&self, other: &TestedValue) -> bool {
+        self.unmet == other.unmet && are_close(self.limit_usage, other.limit_usage)
     }
 
     /// Whether both fail, but this one fails another threshold, too, or by far more.
-    fn is_clearly_worse(&self, other: &Tested) -> bool {
+    fn is_clearly_worse(&self, other: &TestedValue) -> bool {
         /// Steps change a setting by a factor of at least 2, so less than this may be chance.
         const FACTOR: f64 = 1.5;
 
         let both_fail = self.status == Status::Fail && other.status == Status::Fail;
-        let fails_more = self.unmet.iter().any(|it| !other.unmet.contains(it));
-        both_fail && (fails_more || self.used > FACTOR * other.used)
+        let fails_more = self
+            .unmet
+            .iter()
+            .any(|threshold| !other.unmet.contains(threshold));
+        both_fail && (fails_more || self.limit_usage > FACTOR * other.limit_usage)
     }
 }
 
@@ -161,37 +163,37 @@ fn are_close(a: f64, b: f64) -> bool {
 }
 
 /// The assessment of a case, with the position by which results refer to it.
-pub(super) type Assessed<'a> = (usize, &'a Assessment);
+pub(super) type AssessedCase<'a> = (usize, &'a Assessment);
 
 /// All values that one series has tried, from the worst to the best.
 #[derive(Clone, Debug)]
 struct TriedValues {
     minimize: bool,
-    scale: Scale,
+    scale: SettingScale,
     /// The start of the search, or 1 if that is zero.
     reference: f64,
     /// How far it may move from there toward better values, as a factor.
-    reach: f64,
+    max_better_factor: f64,
     min_step: f64,
     minimizes_capacity: bool,
-    attempts: Vec<Attempt>,
+    attempts: Vec<SearchAttempt>,
 }
 
 /// A side of a [`TriedValues`].
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Side {
+enum ComparisonSide {
     Worse,
     Better,
 }
 
 impl TriedValues {
-    fn new(search: &Search, series: &Series) -> TriedValues {
+    fn new(search: &Search, series: &SearchSeries) -> TriedValues {
         let start = series.start.number;
         TriedValues {
             minimize: search.minimize,
             scale: series.scale.clone(),
             reference: if start > 0.0 { start } else { 1.0 },
-            reach: REACH_OF_BETTER,
+            max_better_factor: MAX_BETTER_FACTOR,
             min_step: MIN_STEP,
             minimizes_capacity: minimizes_capacity(search),
             attempts: Vec::new(),
@@ -200,23 +202,24 @@ impl TriedValues {
 
     /// Adds the points of a series that are rejected or have results. `assessed` finds those of a
     /// case.
-    fn add<'a>(
+    fn record_series<'a>(
         &mut self,
-        series: &Series,
+        series: &SearchSeries,
         cases: &[Case],
-        assessed: impl Fn(usize) -> Option<Assessed<'a>>,
+        assessment_for: impl Fn(usize) -> Option<AssessedCase<'a>>,
     ) {
         for point in &series.points {
             let outcome = match point.cases.clone() {
                 Err(reason) => Err(reason),
-                Ok(own) => {
-                    let known = own.filter_map(|case| Some((&cases[case], assessed(case)?)));
+                Ok(case_indices) => {
+                    let assessed_cases =
+                        case_indices.filter_map(|case| Some((&cases[case], assessment_for(case)?)));
                     let Some((case, (position, assessment))) =
-                        known.max_by(|(_, (_, a)), (_, (_, b))| a.by_gravity(b))
+                        assessed_cases.max_by(|(_, (_, a)), (_, (_, b))| a.cmp_severity(b))
                     else {
                         continue;
                     };
-                    Tested::new(position, case, assessment)
+                    TestedValue::new(position, case, assessment)
                 }
             };
 
@@ -225,7 +228,7 @@ impl TriedValues {
                 || outcome
                     .as_ref()
                     .is_ok_and(|tested| tested.has_unknown_queue);
-            self.insert(Attempt {
+            self.insert(SearchAttempt {
                 value,
                 outcome,
                 is_untestable,
@@ -233,8 +236,9 @@ impl TriedValues {
         }
     }
 
-    fn insert(&mut self, attempt: Attempt) {
-        let is_worse = |it: &Attempt| (it.value.number < attempt.value.number) != self.minimize;
+    fn insert(&mut self, attempt: SearchAttempt) {
+        let is_worse =
+            |other: &SearchAttempt| (other.value.number < attempt.value.number) != self.minimize;
         let position = self.attempts.partition_point(is_worse);
         self.attempts.insert(position, attempt);
     }
@@ -243,84 +247,101 @@ impl TriedValues {
     fn best(&self) -> Option<usize> {
         self.attempts
             .iter()
-            .rposition(|it| it.has_status(Status::Pass))
+            .rposition(|attempt| attempt.has_status(Status::Pass))
     }
 
     /// The simulated value that comes closest to a pass, with its position.
-    fn closest(&self) -> Option<(usize, &Tested)> {
-        let numbered = self.attempts.iter().enumerate();
-        let tested = numbered.filter_map(|(position, it)| Some((position, it.tested()?)));
+    fn closest(&self) -> Option<(usize, &TestedValue)> {
+        let indexed_attempts = self.attempts.iter().enumerate();
+        let tested =
+            indexed_attempts.filter_map(|(position, attempt)| Some((position, attempt.tested()?)));
         // Of equal ones, `min_by` takes the first. That should be the best value that may pass.
-        let may_pass = |(_, it): &(usize, &Tested)| it.status != Status::Fail;
-        let (open, failing): (Vec<_>, Vec<_>) = tested.partition(may_pass);
-        let tested = open.into_iter().rev().chain(failing);
-        tested.min_by(|(_, a), (_, b)| a.status.cmp(&b.status).then(a.used.total_cmp(&b.used)))
+        let may_pass = |(_, result): &(usize, &TestedValue)| result.status != Status::Fail;
+        let (non_failing, failing): (Vec<_>, Vec<_>) = tested.partition(may_pass);
+        let tested = non_failing.into_iter().rev().chain(failing);
+        tested.min_by(|(_, a), (_, b)| {
+            a.status
+                .cmp(&b.status)
+                .then(a.limit_usage.total_cmp(&b.limit_usage))
+        })
     }
 
     /// The value to try next; `None` if the search is over.
     fn next_value(&self) -> Option<String> {
-        let tested = self.attempts.iter().filter_map(Attempt::tested);
+        let tested = self.attempts.iter().filter_map(SearchAttempt::tested);
         let spent: f64 = tested.clone().map(|tested| tested.budget_spent).sum();
         let exhausted = tested
-            .filter(|it| it.is_exhausted && !it.is_far_within())
+            .filter(|result| result.is_exhausted && !result.is_inconclusive_with_headroom())
             .count();
         if exhausted >= MAX_EXHAUSTED || spent >= MAX_BUDGETS || self.attempts.len() >= MAX_VALUES {
             return None;
         }
 
         match self.best() {
-            Some(best) => self.next_to(best, Side::Better),
-            None => self.next_without_a_pass(),
+            Some(best) => self.bisect_or_expand(best, ComparisonSide::Better),
+            None => self.next_without_pass(),
         }
     }
 
     /// The next value while none has passed.
-    fn next_without_a_pass(&self) -> Option<String> {
-        let numbered = self.attempts.iter().enumerate();
-        let tested: Vec<(usize, &Tested)> = numbered
-            .filter_map(|(position, it)| Some((position, it.tested()?)))
+    fn next_without_pass(&self) -> Option<String> {
+        let indexed_attempts = self.attempts.iter().enumerate();
+        let tested: Vec<(usize, &TestedValue)> = indexed_attempts
+            .filter_map(|(position, attempt)| Some((position, attempt.tested()?)))
             .collect();
         let (Some(&(first, worst)), Some(&(last, best))) = (tested.first(), tested.last()) else {
             // A guess may be more capacity than the system allows.
             if self.minimizes_capacity {
-                return self.step_to(Side::Better);
+                return self.expand(ComparisonSide::Better);
             }
             return self
-                .step_to(Side::Worse)
-                .or_else(|| self.step_to(Side::Better));
+                .expand(ComparisonSide::Worse)
+                .or_else(|| self.expand(ComparisonSide::Better));
         };
 
-        let between = |is_promising: fn(&Tested, &Tested) -> bool| {
+        let between = |is_promising: fn(&TestedValue, &TestedValue) -> bool| {
             let mut pairs = tested
                 .windows(2)
                 .filter(|pair| is_promising(pair[0].1, pair[1].1));
-            pairs.find_map(|pair| self.next_to(pair[0].0, Side::Better))
+            pairs.find_map(|pair| self.bisect_or_expand(pair[0].0, ComparisonSide::Better))
         };
-        let beyond = |position, end: &Tested, inner: Option<&(usize, &Tested)>, side| {
+        let beyond = |position, end: &TestedValue, inner: Option<&(usize, &TestedValue)>, side| {
             let is_pointless = match side {
-                Side::Worse => end.is_far_within() || self.has_useless_capacity(),
-                Side::Better => self.minimizes_capacity && end.unmet.contains(&None),
+                ComparisonSide::Worse => {
+                    end.is_inconclusive_with_headroom() || self.is_extra_capacity_useless()
+                }
+                ComparisonSide::Better => self.minimizes_capacity && end.unmet.contains(&None),
             };
             if is_pointless || inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
                 return None;
             }
-            self.next_to(position, side)
+            self.bisect_or_expand(position, side)
         };
 
         // Opposing thresholds, such as on hits and on stale reads, can pass in between.
-        between(|a, b| !a.unmet.iter().any(|it| b.unmet.contains(it)))
-            .or_else(|| beyond(first, worst, tested.get(1), Side::Worse))
+        between(|a, b| !a.unmet.iter().any(|threshold| b.unmet.contains(threshold)))
+            .or_else(|| beyond(first, worst, tested.get(1), ComparisonSide::Worse))
             .or_else(|| {
-                between(|a, b| a.status != b.status || a.is_far_within() != b.is_far_within())
+                between(|a, b| {
+                    a.status != b.status
+                        || a.is_inconclusive_with_headroom() != b.is_inconclusive_with_headroom()
+                })
             })
-            .or_else(|| beyond(last, best, tested.iter().nth_back(1), Side::Better))
+            .or_else(|| {
+                beyond(
+                    last,
+                    best,
+                    tested.iter().nth_back(1),
+                    ComparisonSide::Better,
+                )
+            })
     }
 
     /// Returns the outermost result on a side, and the nearest one at half or twice its value, if the
     /// two are alike.
-    fn plateau(&self, side: Side) -> Option<(&Tested, &Tested)> {
-        let mut inward: Vec<&Attempt> = self.attempts.iter().collect();
-        if side == Side::Better {
+    fn plateau(&self, side: ComparisonSide) -> Option<(&TestedValue, &TestedValue)> {
+        let mut inward: Vec<&SearchAttempt> = self.attempts.iter().collect();
+        if side == ComparisonSide::Better {
             inward.reverse();
         }
 
@@ -332,16 +353,16 @@ impl TriedValues {
         outer
             .tested()
             .zip(inner.tested())
-            .filter(|(outer, inner)| outer.is_like(inner))
+            .filter(|(outer, inner)| outer.is_similar_to(inner))
     }
 
     /// Returns true if doubling the capacity changed nothing, because no request waits anymore, or
     /// because a hot key or another station is the bottleneck.
-    fn has_useless_capacity(&self) -> bool {
+    fn is_extra_capacity_useless(&self) -> bool {
         /// Too few to affect even a p99.9.
         const NEGLIGIBLE_WAITING: f64 = 1e-4;
 
-        let Some((more, less)) = self.plateau(Side::Worse) else {
+        let Some((more, less)) = self.plateau(ComparisonSide::Worse) else {
             return false;
         };
         let is_futile = |(after, before)| {
@@ -356,39 +377,39 @@ impl TriedValues {
 
     /// A new value on one side of an attempt: halfway to its neighbor, or a step further if it has
     /// none. `None` if there is no room.
-    fn next_to(&self, position: usize, side: Side) -> Option<String> {
+    fn bisect_or_expand(&self, position: usize, side: ComparisonSide) -> Option<String> {
         let neighbor = match side {
-            Side::Worse => position.checked_sub(1),
-            Side::Better => Some(position + 1),
+            ComparisonSide::Worse => position.checked_sub(1),
+            ComparisonSide::Better => Some(position + 1),
         };
-        let Some(neighbor) = neighbor.and_then(|it| self.attempts.get(it)) else {
-            return self.step_to(side);
+        let Some(neighbor) = neighbor.and_then(|index| self.attempts.get(index)) else {
+            return self.expand(side);
         };
 
         let (a, b) = (self.attempts[position].value.number, neighbor.value.number);
         let (low, high) = (a.min(b), a.max(b));
-        if high <= RESOLUTION * low || (self.scale == Scale::Integer && high - low <= 1.0) {
+        if high <= RESOLUTION * low || (self.scale == SettingScale::Integer && high - low <= 1.0) {
             return None;
         }
-        if low == 0.0 && high <= self.reference / self.reach {
+        if low == 0.0 && high <= self.reference / self.max_better_factor {
             return None;
         }
         if low == 0.0 {
-            return self.new_value(high / MAX_STEP, STEP_TOLERANCE);
+            return self.untried_value_near(high / MAX_STEP, STEP_TOLERANCE);
         }
 
         // Anywhere in the middle quarter is nearly as good as the geometric mean.
-        self.new_value((low * high).sqrt(), (high / low).sqrt().sqrt().sqrt())
+        self.untried_value_near((low * high).sqrt(), (high / low).sqrt().sqrt().sqrt())
     }
 
     /// A value beyond all attempts on one side; `None` if that is out of reach.
-    fn step_to(&self, side: Side) -> Option<String> {
-        let (end, reach) = match side {
-            Side::Worse => (self.attempts.first()?, REACH_OF_WORSE),
-            Side::Better => (self.attempts.last()?, self.reach),
+    fn expand(&self, side: ComparisonSide) -> Option<String> {
+        let (end, max_factor) = match side {
+            ComparisonSide::Worse => (self.attempts.first()?, MAX_WORSE_FACTOR),
+            ComparisonSide::Better => (self.attempts.last()?, self.max_better_factor),
         };
         let end = end.value.number;
-        let goes_down = self.minimize == (side == Side::Better);
+        let goes_down = self.minimize == (side == ComparisonSide::Better);
 
         let distance = if goes_down {
             self.reference / end
@@ -398,14 +419,14 @@ impl TriedValues {
 
         // A plateau can end in a cliff, as when a TTL finally lifts the hit ratio above 99%. So it's
         // crossed in a few long steps instead of ending the search.
-        let longest = match self.plateau(side) {
+        let max_step = match self.plateau(side) {
             Some((outer, _)) if outer.status == Status::Fail && !self.minimizes_capacity => {
-                MAX_STEP.max(reach / distance)
+                MAX_STEP.max(max_factor / distance)
             }
             _ => MAX_STEP,
         };
-        let mut step = distance.clamp(self.min_step, longest);
-        if self.scale == Scale::Integer && end >= 1.0 {
+        let mut step = distance.clamp(self.min_step, max_step);
+        if self.scale == SettingScale::Integer && end >= 1.0 {
             step = step.max(if goes_down {
                 end / (end - 1.0)
             } else {
@@ -414,24 +435,27 @@ impl TriedValues {
         }
 
         let target = match goes_down {
-            _ if distance * MIN_STEP > reach => return None,
-            true if self.scale == Scale::Integer && end <= 1.0 => 0.0,
+            _ if distance * MIN_STEP > max_factor => return None,
+            true if self.scale == SettingScale::Integer && end <= 1.0 => 0.0,
             true => end / step,
             false if end == 0.0 => self.reference,
             false => end * step,
         };
-        self.new_value(target, STEP_TOLERANCE.min(step.sqrt().sqrt()))
+        self.untried_value_near(target, STEP_TOLERANCE.min(step.sqrt().sqrt()))
     }
 
     /// A round value near a number; `None` if it has been tried.
-    fn new_value(&self, number: f64, tolerance: f64) -> Option<String> {
-        let text = self.scale.write_near(number, tolerance);
-        let is_new = self.attempts.iter().all(|it| it.value.text != text);
+    fn untried_value_near(&self, number: f64, tolerance: f64) -> Option<String> {
+        let text = self.scale.format_rounded(number, tolerance);
+        let is_new = self
+            .attempts
+            .iter()
+            .all(|attempt| attempt.value.text != text);
         (is_new && number.is_finite()).then_some(text)
     }
 
     /// `None` without any attempt.
-    fn into_solution(self, series: &Series) -> Option<Solution> {
+    fn into_solution(self, series: &SearchSeries) -> Option<Solution> {
         let attempts = &self.attempts;
         let best = self.best();
         let closest = self.closest();
@@ -439,20 +463,28 @@ impl TriedValues {
         let (obstacle, on_worse_side) = match (best, closest) {
             (Some(best), _) => {
                 let mut worse = attempts[..best].iter();
-                let failure = worse.rfind(|it| it.has_status(Status::Fail));
+                let failure = worse.rfind(|attempt| attempt.has_status(Status::Fail));
                 (attempts.get(best + 1), failure)
             }
             (None, Some((closest, _))) => {
-                let refusal = attempts[..closest].iter().rfind(|it| it.outcome.is_err());
-                (attempts.get(closest), refusal)
+                let rejection = attempts[..closest]
+                    .iter()
+                    .rfind(|attempt| attempt.outcome.is_err());
+                (attempts.get(closest), rejection)
             }
-            (None, None) => (attempts.iter().find(|it| it.value == series.start), None),
+            (None, None) => (
+                attempts
+                    .iter()
+                    .find(|attempt| attempt.value == series.start),
+                None,
+            ),
         };
 
         let allowed = attempts
             .iter()
-            .filter(|it| closest.is_none() || it.outcome.is_ok());
-        let by_number = |a: &&Attempt, b: &&Attempt| a.value.number.total_cmp(&b.value.number);
+            .filter(|attempt| closest.is_none() || attempt.outcome.is_ok());
+        let by_number =
+            |a: &&SearchAttempt, b: &&SearchAttempt| a.value.number.total_cmp(&b.value.number);
         let status = if obstacle.is_some_and(|attempt| attempt.is_untestable) {
             Status::Inconclusive
         } else {
@@ -463,7 +495,7 @@ impl TriedValues {
             status,
             best: best.map(|best| attempts[best].clone()),
             obstacle: obstacle.cloned(),
-            on_worse_side: on_worse_side.cloned(),
+            worse_side_obstacle: on_worse_side.cloned(),
             lowest: allowed.clone().min_by(by_number)?.value.clone(),
             highest: allowed.max_by(by_number)?.value.clone(),
         })
@@ -488,7 +520,7 @@ impl SearchProgress {
             if let Some(guess) = first_guess(search, series, cases) {
                 tried.reference = guess;
                 tried.min_step = MIN_STEP_FROM_LOAD;
-                text = series.scale.write_near(guess, RESOLUTION);
+                text = series.scale.format_rounded(guess, RESOLUTION);
             }
 
             progress.tried.push(tried);
@@ -501,10 +533,10 @@ impl SearchProgress {
     }
 
     /// Adds the results of a step, with one assessment for each of its cases.
-    pub fn add(&mut self, step: &Scenario, assessments: &[Assessment]) {
+    pub fn record_step(&mut self, step: &Scenario, assessments: &[Assessment]) {
         let all_series = step.search.iter().flat_map(|search| &search.series);
         for (tried, series) in self.tried.iter_mut().zip(all_series) {
-            tried.add(series, &step.cases, |case| {
+            tried.record_series(series, &step.cases, |case| {
                 Some((case, assessments.get(case)?))
             });
         }
@@ -533,10 +565,10 @@ impl TimeSearch {
     pub fn new(minimize: bool, start: Duration, range: RangeInclusive<Duration>) -> TimeSearch {
         let tried = TriedValues {
             minimize,
-            scale: Scale::Duration,
+            scale: SettingScale::Duration,
             reference: start.as_secs_f64(),
             // The start is only a guess, and the range limits the search.
-            reach: f64::INFINITY,
+            max_better_factor: f64::INFINITY,
             min_step: MIN_STEP,
             minimizes_capacity: false,
             attempts: Vec::new(),
@@ -557,43 +589,45 @@ impl TimeSearch {
         let time: Duration = parse_quantity(&self.tried.next_value()?).ok()?;
         let time = time.clamp(*self.range.start(), *self.range.end());
         let mut tried = self.tried.attempts.iter();
-        tried.all(|it| it.value != number_of(time)).then_some(time)
+        tried
+            .all(|attempt| attempt.value != to_search_number(time))
+            .then_some(time)
     }
 
     /// Adds the result of a time.
-    pub fn add(&mut self, time: Duration, case: &Case, assessment: &Assessment) {
-        self.tried.insert(Attempt {
-            value: number_of(time),
+    pub fn record(&mut self, time: Duration, case: &Case, assessment: &Assessment) {
+        self.tried.insert(SearchAttempt {
+            value: to_search_number(time),
             is_untestable: false,
-            outcome: Tested::new(0, case, assessment),
+            outcome: TestedValue::new(0, case, assessment),
         });
     }
 
     /// Adds a time whose result is this share of a limit, without a threshold to check it.
-    pub fn add_share_of_limit(&mut self, time: Duration, used: f64) {
-        let passes = used <= 1.0;
-        let tested = Tested {
+    pub fn record_limit_usage(&mut self, time: Duration, limit_usage: f64) {
+        let passes = limit_usage <= 1.0;
+        let tested = TestedValue {
             case: 0,
             status: if passes { Status::Pass } else { Status::Fail },
             unmet: Vec::from_iter((!passes).then_some(None)),
-            used,
+            limit_usage,
             is_exhausted: false,
             budget_spent: 0.0,
             has_unknown_queue: false,
             utilization: None,
             waiting_fraction: 0.0,
         };
-        self.tried.insert(Attempt {
-            value: number_of(time),
+        self.tried.insert(SearchAttempt {
+            value: to_search_number(time),
             is_untestable: false,
             outcome: Ok(tested),
         });
     }
 
     /// Adds a time that the scenario does not allow.
-    pub fn refuse(&mut self, time: Duration, reason: String) {
-        self.tried.insert(Attempt {
-            value: number_of(time),
+    pub fn reject(&mut self, time: Duration, reason: String) {
+        self.tried.insert(SearchAttempt {
+            value: to_search_number(time),
             is_untestable: false,
             outcome: Err(reason),
         });
@@ -611,10 +645,10 @@ impl TimeSearch {
     }
 }
 
-fn number_of(time: Duration) -> SearchNumber {
+fn to_search_number(time: Duration) -> SearchNumber {
     let number = time.as_secs_f64();
     SearchNumber {
-        text: Scale::Duration.write_near(number, 1.0),
+        text: SettingScale::Duration.format_rounded(number, 1.0),
         number,
         unit: "s",
     }
@@ -634,19 +668,19 @@ pub struct Solutions {
 /// What a search has found for one system, variant or point of a sweep.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Solution {
-    /// See [`Series::label`].
+    /// See [`SearchSeries::label`].
     pub series: String,
     /// Whether some value passes, may pass, or none does. If the next better value can't be
     /// simulated, the limit is unknown, and the search is inconclusive.
     pub status: Status,
     /// The best value that passes.
-    pub best: Option<Attempt>,
+    pub best: Option<SearchAttempt>,
     /// The next better value; `None` if the search found no limit. If no value passes, the one that
     /// comes closest.
-    pub obstacle: Option<Attempt>,
+    pub obstacle: Option<SearchAttempt>,
     /// A value that is worse than the best one and yet fails. If no value passes, one that might
     /// but is not allowed.
-    pub on_worse_side: Option<Attempt>,
+    pub worse_side_obstacle: Option<SearchAttempt>,
     /// The lowest value that was simulated or, if none was allowed, tried.
     pub lowest: SearchNumber,
     /// The highest such value.
@@ -665,14 +699,14 @@ impl Solutions {
     /// `None` if the scenario has no search. `assessed` finds the results of a case.
     pub(super) fn new<'a>(
         scenario: &Scenario,
-        assessed: impl Fn(usize) -> Option<Assessed<'a>>,
+        assessment_for: impl Fn(usize) -> Option<AssessedCase<'a>>,
     ) -> Option<Solutions> {
         let search = scenario.search.as_ref()?;
 
         let mut all = Vec::new();
         for series in &search.series {
             let mut tried = TriedValues::new(search, series);
-            tried.add(series, &scenario.cases, &assessed);
+            tried.record_series(series, &scenario.cases, &assessment_for);
             all.extend(tried.into_solution(series));
         }
 
@@ -695,9 +729,9 @@ impl Solutions {
                 case: solution.series.clone(),
                 setting: self.name.clone(),
                 status: solution.status,
-                text: best.map(|it| it.text.clone()),
-                value: best.map(|it| it.number),
-                next_value: next.map(|it| it.value.number),
+                text: best.map(|value| value.text.clone()),
+                value: best.map(|value| value.number),
+                next_value: next.map(|attempt| attempt.value.number),
                 unit: solution.lowest.unit,
             }
         };
@@ -733,23 +767,25 @@ mod tests {
     /// Searches with an oracle that has the thresholds `used < 1`, or `None` for a rejected value.
     fn search(
         minimize: bool,
-        scale: &Scale,
+        scale: &SettingScale,
         start: f64,
-        oracle: impl Fn(f64) -> Option<[f64; 2]>,
+        evaluate: impl Fn(f64) -> Option<[f64; 2]>,
     ) -> TriedValues {
-        search_by(minimize, scale, start, |it| oracle(it).map(tested))
+        search_by(minimize, scale, start, |value| {
+            evaluate(value).map(tested_value)
+        })
     }
 
     fn search_by(
         minimize: bool,
-        scale: &Scale,
+        scale: &SettingScale,
         start: f64,
-        oracle: impl Fn(f64) -> Option<Tested>,
+        evaluate: impl Fn(f64) -> Option<TestedValue>,
     ) -> TriedValues {
         let mut tried = TriedValues {
             min_step: MIN_STEP,
             minimizes_capacity: false,
-            reach: REACH_OF_BETTER,
+            max_better_factor: MAX_BETTER_FACTOR,
             minimize,
             scale: scale.clone(),
             reference: if start > 0.0 { start } else { 1.0 },
@@ -760,22 +796,22 @@ mod tests {
         while let Some(text) = next {
             let number = text.parse().unwrap();
             let unit = "1";
-            tried.insert(Attempt {
+            tried.insert(SearchAttempt {
                 is_untestable: false,
                 value: SearchNumber { text, number, unit },
-                outcome: oracle(number).ok_or_else(String::new),
+                outcome: evaluate(number).ok_or_else(String::new),
             });
             next = tried.next_value();
         }
         tried
     }
 
-    fn tested(used: [f64; 2]) -> Tested {
-        let failed = (0..2).filter(|&threshold| used[threshold] >= 1.0);
+    fn tested_value(limit_usage: [f64; 2]) -> TestedValue {
+        let failed = (0..2).filter(|&threshold| limit_usage[threshold] >= 1.0);
         let unmet: Vec<_> = failed
             .map(|threshold| Some(threshold.to_string()))
             .collect();
-        Tested {
+        TestedValue {
             case: 0,
             status: if unmet.is_empty() {
                 Status::Pass
@@ -783,7 +819,7 @@ mod tests {
                 Status::Fail
             },
             unmet,
-            used: used[0].max(used[1]),
+            limit_usage: limit_usage[0].max(limit_usage[1]),
             is_exhausted: false,
             has_unknown_queue: false,
             utilization: None,
@@ -792,35 +828,39 @@ mod tests {
         }
     }
 
-    fn plain() -> Scale {
-        Scale::Unit {
+    fn unitless_scale() -> SettingScale {
+        SettingScale::Unit {
             suffix: String::new(),
             size: 1.0,
         }
     }
 
-    fn solved(tried: &TriedValues) -> Option<f64> {
+    fn best_value(tried: &TriedValues) -> Option<f64> {
         Some(tried.attempts[tried.best()?].value.number)
     }
 
     const STARTS: [f64; 7] = [0.0, 0.37, 1.0, 12.0, 29.9, 600.0, 86_400.0];
 
     #[test]
-    fn any_start_finds_a_limit_from_its_safe_side() {
+    fn converges_on_passing_side_from_any_start() {
         for start in STARTS {
             for limit in [25.0, 30.0, 77.7, 700.0] {
-                let highest = search(false, &plain(), start, |it| Some([it / limit, 0.0]));
-                let found = solved(&highest).unwrap();
+                let highest = search(false, &unitless_scale(), start, |value| {
+                    Some([value / limit, 0.0])
+                });
+                let solution = best_value(&highest).unwrap();
                 assert!(
-                    found < limit && RESOLUTION * found >= limit,
+                    solution < limit && RESOLUTION * solution >= limit,
                     "{start} {limit}"
                 );
                 assert!(highest.attempts.len() <= 16, "{highest:#?}");
 
-                let lowest = search(true, &plain(), start, |it| Some([limit / it, 0.0]));
-                let found = solved(&lowest).unwrap();
+                let lowest = search(true, &unitless_scale(), start, |value| {
+                    Some([limit / value, 0.0])
+                });
+                let solution = best_value(&lowest).unwrap();
                 assert!(
-                    found > limit && found <= RESOLUTION * limit,
+                    solution > limit && solution <= RESOLUTION * limit,
                     "{start} {limit}"
                 );
             }
@@ -832,61 +872,78 @@ mod tests {
         for start in [0.0, 1.0, 2.0, 7.0, 1_000.0] {
             for needed in 0..45 {
                 let needed = f64::from(needed);
-                let oracle = |it: f64| Some([(needed + 0.5) / (it + 1.0), 0.0]);
-                let tried = search(true, &Scale::Integer, start, oracle);
-                assert_eq!(solved(&tried), Some(needed), "from {start}");
+                let evaluate = |value: f64| Some([(needed + 0.5) / (value + 1.0), 0.0]);
+                let tried = search(true, &SettingScale::Integer, start, evaluate);
+                assert_eq!(best_value(&tried), Some(needed), "from {start}");
             }
         }
     }
 
     #[test]
-    fn a_narrow_range_between_opposing_thresholds_is_found() {
+    fn finds_narrow_range_between_opposing_thresholds() {
         for start in STARTS {
-            let oracle = |it: f64| Some([50.0 / it, it / 55.0]);
-            let found = solved(&search(false, &plain(), start, oracle));
-            assert!(found.is_some_and(|it| it > 53.9), "{start}: {found:?}");
+            let evaluate = |value: f64| Some([50.0 / value, value / 55.0]);
+            let solution = best_value(&search(false, &unitless_scale(), start, evaluate));
+            assert!(
+                solution.is_some_and(|value| value > 53.9),
+                "{start}: {solution:?}"
+            );
         }
     }
 
     /// Servers behind short TTLs are all equally saturated.
     #[test]
-    fn a_pass_is_found_beyond_a_plateau_and_against_the_objective() {
-        let saturated = |it: f64| Some([(30.0 / it).min(1.4), it / 60.0]);
-        let found = solved(&search(false, &plain(), 1.0, saturated));
-        assert!(found.is_some_and(|it| it > 58.0), "{found:?}");
+    fn finds_pass_beyond_plateau_and_against_objective() {
+        let saturated = |value: f64| Some([(30.0 / value).min(1.4), value / 60.0]);
+        let solution = best_value(&search(false, &unitless_scale(), 1.0, saturated));
+        assert!(solution.is_some_and(|value| value > 58.0), "{solution:?}");
 
-        let reversed = search(true, &plain(), 60.0, |it| Some([it / 5.0, 0.0]));
-        assert!(solved(&reversed).is_some());
-        assert!(reversed.attempts.iter().all(|it| it.value.number <= 120.0));
+        let reversed = search(true, &unitless_scale(), 60.0, |value| {
+            Some([value / 5.0, 0.0])
+        });
+        assert!(best_value(&reversed).is_some());
+        assert!(
+            reversed
+                .attempts
+                .iter()
+                .all(|attempt| attempt.value.number <= 120.0)
+        );
     }
 
     /// With rare deployments, a generous `keep` has no failed flows, and so a wide interval.
     #[test]
-    fn a_pass_is_found_beyond_values_with_too_few_events() {
+    fn finds_pass_beyond_values_with_too_few_events() {
         for start in STARTS {
-            let tried = search_by(true, &plain(), start, |keep| {
-                let mut tested = tested([(90.0 - keep).max(0.0) / 60.0, 0.0]);
-                if tested.used < 0.3 {
+            let tried = search_by(true, &unitless_scale(), start, |keep| {
+                let mut tested = tested_value([(90.0 - keep).max(0.0) / 60.0, 0.0]);
+                if tested.limit_usage < 0.3 {
                     tested.status = Status::Inconclusive;
                     tested.unmet.push(Some("0".to_owned()));
                     tested.is_exhausted = true;
                 }
                 Some(tested)
             });
-            assert!(solved(&tried).is_some_and(|it| it < 30.7), "{tried:#?}");
+            assert!(
+                best_value(&tried).is_some_and(|value| value < 30.7),
+                "{tried:#?}"
+            );
         }
     }
 
     #[test]
-    fn refused_values_are_walls_on_either_side() {
+    fn rejected_values_bound_search_on_both_sides() {
         for start in STARTS {
-            let within = |limit: f64| {
-                let oracle = |it: f64| (30.0..=500.0).contains(&it).then_some([it / limit, 0.0]);
-                solved(&search(false, &plain(), start, oracle))
+            let solve = |limit: f64| {
+                let evaluate = |value: f64| {
+                    (30.0..=500.0)
+                        .contains(&value)
+                        .then_some([value / limit, 0.0])
+                };
+                best_value(&search(false, &unitless_scale(), start, evaluate))
             };
-            assert_eq!(within(29.0), None, "{start}");
-            assert!(within(32.0).is_some_and(|it| it > 31.3), "{start}");
-            assert!(within(1e4).is_some_and(|it| it > 490.0), "{start}");
+            assert_eq!(solve(29.0), None, "{start}");
+            assert!(solve(32.0).is_some_and(|value| value > 31.3), "{start}");
+            assert!(solve(1e4).is_some_and(|value| value > 490.0), "{start}");
         }
     }
 }

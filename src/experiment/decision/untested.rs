@@ -2,22 +2,22 @@
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Coverage, Incident, MetricKey, MetricName, Namespace, Period, Phase, Stage, Stat, Threshold,
-    Timing, Unit,
+    Incident, IncidentTiming, MetricKey, MetricName, Namespace, Phase, Stage, Stat, Threshold,
+    TimeCoverage, TimeFilter, Unit,
 };
 use edgelag_model::workload::OpKind;
 
-use super::metrics::{CaseMetrics, Lack, MetricValue};
+use super::metrics::{CaseMetrics, MetricValue, UntestedReason};
 use crate::scope::Scope;
 
 /// What the run lacks to test a threshold in the namespace of `value`; `None` if it tests the
 /// threshold.
-pub(super) fn lack(
+pub(super) fn untested_reason(
     threshold: &Threshold,
     value: &MetricValue,
     metrics: &CaseMetrics,
-) -> Option<Lack> {
-    let selection = &threshold.selection;
+) -> Option<UntestedReason> {
+    let selection = &threshold.selector;
     let metric = selection.metric;
     if value.is_guaranteed {
         return None;
@@ -25,26 +25,26 @@ pub(super) fn lack(
 
     if metrics
         .summary()
-        .unknown_queue
+        .unmodeled_queue
         .as_ref()
         .is_some_and(|queue| queue.affects(metric))
     {
-        return Some(Lack::Queue);
+        return Some(UntestedReason::Queue);
     }
-    if let Some(namespace) = namespace_of(value, metrics)
+    if let Some(namespace) = namespace_for(value, metrics)
         && metric.name == MetricName::Staleness
         && has_unread_caches(namespace, metrics)
     {
-        return Some(Lack::Reads);
+        return Some(UntestedReason::Reads);
     }
     if let Some(client) = &value.flow
         && metrics.lacks_changes(metric, client)
     {
-        return Some(Lack::Changes);
+        return Some(UntestedReason::Changes);
     }
 
     if depends_on_unseen_stall(metric, value, metrics) {
-        return Some(Lack::Stalls);
+        return Some(UntestedReason::Stalls);
     }
 
     let case = metrics.case();
@@ -54,32 +54,38 @@ pub(super) fn lack(
         .map(|incident| incident.name)
         .collect::<Vec<_>>();
     let is_untested = |incident: &Incident| match incident.timing {
-        Timing::Fixed(_) if names.contains(&incident.name) => !is_measured(&incident.name, metrics),
+        IncidentTiming::Fixed(_) if names.contains(&incident.name) => {
+            !is_measured(&incident.name, metrics)
+        }
         // It lies outside the measured time, unless it spans all of it.
-        Timing::Fixed(_) => !incident
+        IncidentTiming::Fixed(_) => !incident
             .periods()
             .iter()
             .any(|period| period.end > case.warmup),
-        Timing::Constant => false,
+        IncidentTiming::Constant => false,
         // The intervals of rates allow for random faults that never struck, but not those of times.
-        Timing::Random => {
+        IncidentTiming::Random => {
             metric.unit() == Unit::Seconds
                 && !metrics.summary().observed_faults.contains(&incident.name)
         }
     };
 
-    let covers_incidents = selection.period == Period::Worst && metric.coverage() != Coverage::Case;
-    (covers_incidents && case.incidents().iter().any(is_untested)).then_some(Lack::Incident)
+    let covers_incidents =
+        selection.period == TimeFilter::Worst && metric.coverage() != TimeCoverage::Case;
+    (covers_incidents && case.incidents().iter().any(is_untested))
+        .then_some(UntestedReason::Incident)
 }
 
-fn namespace_of<'a>(value: &MetricValue, metrics: &CaseMetrics<'a>) -> Option<&'a Namespace> {
+fn namespace_for<'a>(value: &MetricValue, metrics: &CaseMetrics<'a>) -> Option<&'a Namespace> {
     Some(&metrics.case().namespaces[namespace_index(value, metrics)?])
 }
 
 pub(super) fn namespace_index(value: &MetricValue, metrics: &CaseMetrics) -> Option<NamespaceIx> {
     let name = value.namespace.as_deref()?;
     let namespaces = &metrics.case().namespaces;
-    let position = namespaces.iter().position(|it| it.name == name)?;
+    let position = namespaces
+        .iter()
+        .position(|namespace| namespace.name == name)?;
     Some(NamespaceIx::from_position(position))
 }
 
@@ -87,7 +93,7 @@ fn has_unread_caches(namespace: &Namespace, metrics: &CaseMetrics) -> bool {
     let scope = Scope::for_namespace(&namespace.name);
     let is_read = [OpKind::Read, OpKind::Update]
         .into_iter()
-        .any(|kind| metrics.has_answers(&scope, kind));
+        .any(|kind| metrics.has_responses(&scope, kind));
     namespace.has_caches() && !is_read
 }
 
@@ -100,7 +106,8 @@ fn is_measured(incident: &str, metrics: &CaseMetrics) -> bool {
 
 fn depends_on_unseen_stall(metric: MetricKey, value: &MetricValue, metrics: &CaseMetrics) -> bool {
     let is_time = matches!(metric.name, MetricName::Latency | MetricName::FlowTime);
-    let depends_on_queue = is_time || metric.is_of_sites() || metric.name == MetricName::ErrorRate;
+    let depends_on_queue =
+        is_time || metric.is_server_metric() || metric.name == MetricName::ErrorRate;
 
     metrics.summary().unseen_stalls.iter().any(|&station| {
         let station = &metrics.case().stations[station];

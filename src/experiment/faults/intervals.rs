@@ -4,7 +4,7 @@ use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::faults::{Fault, FaultEffect, FaultKind};
 use edgelag_model::topology::without_covered_nodes;
-use edgelag_sim::counters::{FaultPeriod, Observations};
+use edgelag_sim::counters::{FaultPeriod, TrialResult};
 
 use crate::trials::{CaseTrials, per_trial};
 
@@ -24,16 +24,16 @@ pub struct FaultInterval {
 }
 
 /// The maximum number of locations in a label.
-const MAX_NAMED: usize = 3;
+const MAX_LABEL_LOCATIONS: usize = 3;
 
 /// Stands in labels for all locations.
 const ANY_LOCATION: &str = "any";
 
 /// What a fault does, with its locations, such as `FRA down`.
 pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
-    let location = location_text(case, fault, namespace);
+    let location = format_fault_location(case, fault, namespace);
     match fault.kind {
-        FaultKind::ReplicaDown if takes_all_down(case, fault, namespace) => {
+        FaultKind::ReplicaDown if affects_all_replicas(case, fault, namespace) => {
             "all replicas down".to_owned()
         }
         FaultKind::ReplicaDown | FaultKind::SiteDown | FaultKind::LinkDown => {
@@ -49,26 +49,26 @@ pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String 
 }
 
 /// Whether a namespace has several replicas, and the fault strikes all of them.
-fn takes_all_down(case: &Case, fault: &Fault, namespace: &Namespace) -> bool {
-    let struck = fault_locations(case, fault, namespace);
-    struck.len() > 1 && struck == namespace.placement.at
+fn affects_all_replicas(case: &Case, fault: &Fault, namespace: &Namespace) -> bool {
+    let affected_locations = fault_locations(case, fault, namespace);
+    affected_locations.len() > 1 && affected_locations == namespace.placement.at
 }
 
 /// The occurrences of the faults that affect a namespace.
-pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> Vec<FaultInterval> {
-    let case = outcome.case;
+pub(crate) fn fault_intervals(trials: &CaseTrials, namespace: NamespaceIx) -> Vec<FaultInterval> {
+    let case = trials.case;
 
     let mut intervals = Vec::new();
     for (position, fault) in case.faults_affecting(namespace) {
-        let location = location_text(case, fault, &case.namespaces[namespace]);
-        let mut by_trial = per_trial(&outcome.trials, |trial| periods_of(trial, position));
+        let location = format_fault_location(case, fault, &case.namespaces[namespace]);
+        let mut by_trial = per_trial(&trials.trials, |trial| fault_periods(trial, position));
 
         let is_in_all_trials = fault.schedule.fixed_period().is_some();
         if is_in_all_trials {
             by_trial.truncate(1);
         }
 
-        for (&number, periods) in outcome.numbers.iter().zip(by_trial) {
+        for (&number, periods) in trials.numbers.iter().zip(by_trial) {
             let trial = if is_in_all_trials { None } else { Some(number) };
             let is_visible =
                 |period: &FaultPeriod| period.until > 0 && period.from < case.duration.as_nanos();
@@ -88,47 +88,47 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
 }
 
 /// The periods of the fault at this position in a trial.
-fn periods_of(trial: &Observations, fault: usize) -> Vec<FaultPeriod> {
+fn fault_periods(trial: &TrialResult, fault_index: usize) -> Vec<FaultPeriod> {
     trial
         .faults
         .iter()
         .copied()
-        .filter(|period| usize::from(period.fault) == fault)
+        .filter(|period| usize::from(period.fault) == fault_index)
         .collect()
 }
 
 /// The location of a fault in words.
-fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
+fn format_fault_location(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     match &fault.effect {
         FaultEffect::Link { ends, .. } if fault.kind == FaultKind::Partition => {
-            link_end(case, &ends.from)
+            format_endpoint(case, &ends.from)
         }
         FaultEffect::Link { ends, .. } => {
             let arrow = if ends.one_way { "→" } else { "–" };
-            let from = link_end(case, &ends.from);
-            let to = link_end(case, &ends.to);
+            let from = format_endpoint(case, &ends.from);
+            let to = format_endpoint(case, &ends.to);
             format!("{from} {arrow} {to}")
         }
-        _ => name_list(case, &fault_locations(case, fault, namespace)),
+        _ => format_locations(case, &fault_locations(case, fault, namespace)),
     }
 }
 
 /// One end of links in words. `is_at_end` has an element for each location.
-fn link_end(case: &Case, is_at_end: &[bool]) -> String {
-    if !is_at_end.contains(&false) {
+fn format_endpoint(case: &Case, mask: &[bool]) -> String {
+    if !mask.contains(&false) {
         return ANY_LOCATION.to_owned();
     }
 
-    let all = (0..is_at_end.len()).map(LocationIx::from_position);
-    let locations: Vec<LocationIx> = all.filter(|&location| is_at_end[location]).collect();
-    name_list(case, &locations)
+    let all = (0..mask.len()).map(LocationIx::from_position);
+    let locations: Vec<LocationIx> = all.filter(|&location| mask[location]).collect();
+    format_locations(case, &locations)
 }
 
-fn name_list(case: &Case, locations: &[LocationIx]) -> String {
+fn format_locations(case: &Case, locations: &[LocationIx]) -> String {
     let locations = without_covered_nodes(&case.locations, locations);
     let names: Vec<&str> = locations
         .iter()
-        .take(MAX_NAMED)
+        .take(MAX_LABEL_LOCATIONS)
         .map(|&location| case.locations[location].name.as_str())
         .collect();
 

@@ -9,7 +9,7 @@ use intervals::{FaultInterval, fault_intervals};
 
 /// The faults that affect one namespace in one case.
 #[derive(Clone, Debug)]
-pub struct Faults {
+pub struct NamespaceFaults {
     /// The label of the case; empty if there is only one.
     pub case: String,
     /// The name of the namespace.
@@ -18,17 +18,17 @@ pub struct Faults {
     pub intervals: Vec<FaultInterval>,
 }
 
-impl Faults {
+impl NamespaceFaults {
     /// For each namespace of a case.
-    pub(crate) fn new(outcome: &CaseTrials) -> Vec<Faults> {
-        let mut all = Vec::new();
-        for (position, namespace) in outcome.case.namespaces.iter().enumerate() {
-            all.push(Faults {
-                case: outcome.case.label.clone(),
+    pub(crate) fn new(trials: &CaseTrials) -> Vec<NamespaceFaults> {
+        let mut faults = Vec::new();
+        for (position, namespace) in trials.case.namespaces.iter().enumerate() {
+            faults.push(NamespaceFaults {
+                case: trials.case.label.clone(),
                 namespace: namespace.name.clone(),
-                intervals: fault_intervals(outcome, NamespaceIx::from_position(position)),
+                intervals: fault_intervals(trials, NamespaceIx::from_position(position)),
             });
         }
-        all
+        faults
     }
 }

@@ -7,17 +7,17 @@
 use std::ops::Range;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, Episode, Incident, OpLabel, Population, TimeGrid};
+use edgelag_model::case::{Case, ClientGroup, Episode, Incident, OpLabel, TimeGrid};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
-use edgelag_stats::{Counts, Estimate, InterimAnalyses, constant_runs, jackknife_margin};
+use edgelag_stats::{Counts, InterimAnalyses, IntervalEstimate, constant_runs, jackknife_margin};
 
 use super::MAX_BATCHES;
 use super::phases::Phases;
 use crate::trials::CaseTrials;
 
 /// Service is down while the fraction of disrupted requests exceeds its baseline by this much.
-const MAX_DISRUPTED: f64 = 0.05;
+const MAX_DISRUPTED_FRACTION: f64 = 0.05;
 
 /// The log-likelihood ratio that places a run on one side of that limit.
 const MIN_EVIDENCE: f64 = 4.0;
@@ -52,7 +52,7 @@ pub struct Outage {
 #[derive(Clone, Copy, Debug)]
 pub struct Downtime {
     /// A lower bound if service was still down when the trial ended.
-    pub seconds: Estimate,
+    pub seconds: IntervalEstimate,
     /// The requests that started during that time, in all trials.
     pub requests: f64,
     /// How many of them failed.
@@ -106,11 +106,11 @@ pub(crate) fn outages(
             grid: &phases.grid,
             episode: &episode,
             baseline: &phases.aftermaths[first].baseline,
-            has_closed_loop: case.clients(namespace).any(Population::has_closed_loop),
+            has_closed_loop: case.clients(namespace).any(ClientGroup::has_closed_loop),
             weight: case
                 .typical_weights(namespace)
                 .without_gaps()
-                .of(OpLabel::Op(op)),
+                .weight_for(OpLabel::Op(op)),
             analyses: trials.analyses,
             election_timeout: election_timeout(case, namespace, &episode),
         };
@@ -123,7 +123,7 @@ pub(crate) fn outages(
             namespace,
             op,
             incidents: episode.names().cloned().collect(),
-            worst: worst(combined, &locations, &incidents),
+            worst: worst_downtime(combined, &locations, &incidents),
             locations,
             combined,
             is_permanent: episode.has_permanent_fault,
@@ -154,7 +154,7 @@ pub(crate) fn outages(
 fn election_timeout(case: &Case, namespace: NamespaceIx, episode: &Episode) -> Option<f64> {
     let election = case.namespaces[namespace].policy.election()?;
     let can_remove_leader = case.faults_affecting(namespace).any(|(_, fault)| {
-        fault.effect.can_withhold_answers() && episode.names().any(|name| *name == fault.name)
+        fault.effect.can_drop_responses() && episode.names().any(|name| *name == fault.name)
     });
     (can_remove_leader && !election.is_promotion()).then(|| election.timeout.as_secs_f64())
 }
@@ -165,10 +165,12 @@ fn series_by_location<'a>(
     namespace: NamespaceIx,
     op: OpKind,
 ) -> Vec<(LocationIx, Vec<&'a RequestSeries>)> {
-    let tallies = trials.namespace_tallies(namespace.index());
+    let trial_counters = trials.namespace_counters(namespace.index());
     let mut by_location = Vec::new();
     for at in (0..trials.case.locations.len()).map(LocationIx::from_position) {
-        let health = tallies.iter().filter_map(|tally| tally.health.as_deref());
+        let health = trial_counters
+            .iter()
+            .filter_map(|counters| counters.health.as_deref());
         let series: Vec<_> = health
             .map(|health| {
                 if op == OpKind::Read {
@@ -187,7 +189,7 @@ fn series_by_location<'a>(
 
 /// Picks the location with the highest lower bound, because the highest point estimate would
 /// usually be noise from a quiet location. The interval still covers the other locations.
-fn worst(
+fn worst_downtime(
     combined: Downtime,
     locations: &[(LocationIx, Downtime)],
     incidents: &[Incident],
@@ -241,31 +243,33 @@ struct OutageTimer<'a> {
 struct TimedOutage {
     seconds: f64,
     /// The bounds that the spacing and the number of requests allow.
-    at_least: f64,
-    at_most: f64,
+    min_seconds: f64,
+    max_seconds: f64,
     /// The requests during the downtime.
     requests: f64,
     disruption: Option<Disruption>,
     /// Whether service is still down when the calm ends.
     is_ongoing: bool,
     /// If it includes an election: how much longer than `seconds` an unlucky one could make it.
-    unseen_election: Option<f64>,
+    election_margin: Option<f64>,
 }
 
 impl OutageTimer<'_> {
     fn estimate(&self, trials: &[&RequestSeries]) -> Downtime {
         /// Where requests are normally slow, only this many times their usual latency is a stall.
-        const SLOWDOWN: f64 = 3.0;
+        const MIN_SLOWDOWN: f64 = 3.0;
 
-        let usual_stall = self.usual_stall_seconds(trials);
-        if usual_stall.is_none() && !self.has_closed_loop {
+        let baseline_stall = self.baseline_stall_seconds(trials);
+        if baseline_stall.is_none() && !self.has_closed_loop {
             return self.estimate_disruptions(trials);
         }
 
         let mut adjusted: Vec<RequestSeries> = trials.iter().copied().cloned().collect();
         for series in &mut adjusted {
             series.disruptions.retain(|_, disruption| {
-                if usual_stall.is_some_and(|usual| disruption.stall_seconds() < SLOWDOWN * usual) {
+                if baseline_stall
+                    .is_some_and(|baseline| disruption.stall_seconds() < MIN_SLOWDOWN * baseline)
+                {
                     disruption.stalled = 0;
                 }
                 // A blocked client sends no further requests that would reveal the outage.
@@ -279,7 +283,7 @@ impl OutageTimer<'_> {
     }
 
     /// Returns the mean length of a stall, if most requests stall even before the incident.
-    fn usual_stall_seconds(&self, trials: &[&RequestSeries]) -> Option<f64> {
+    fn baseline_stall_seconds(&self, trials: &[&RequestSeries]) -> Option<f64> {
         let (mut started, mut stalled, mut seconds) = (0, 0, 0.0);
         for series in trials {
             for &bin in self.baseline {
@@ -294,19 +298,21 @@ impl OutageTimer<'_> {
     }
 
     fn estimate_disruptions(&self, trials: &[&RequestSeries]) -> Downtime {
-        let outage = self.time_outages(trials);
+        let outage = self.measure_outage(trials);
         let mut replicates = vec![0.0; trials.len().min(MAX_BATCHES)];
-        if outage.seconds > 0.0 && outage.unseen_election.is_none() {
+        if outage.seconds > 0.0 && outage.election_margin.is_none() {
             for (omitted, replicate) in replicates.iter_mut().enumerate() {
                 let kept = (0..trials.len()).filter(|trial| trial % MAX_BATCHES != omitted);
                 *replicate = self
-                    .time_outages(&kept.map(|trial| trials[trial]).collect::<Vec<_>>())
+                    .measure_outage(&kept.map(|trial| trials[trial]).collect::<Vec<_>>())
                     .seconds;
             }
         }
 
         // If the errors end with the incident, variation between trials can't exceed its length.
-        let until = outage.disruption.map_or(Time::MIN, |all| all.until);
+        let until = outage
+            .disruption
+            .map_or(Time::MIN, |disruption| disruption.until);
         let latest_end = self.episode.active.end + STALL_TIME;
         let ceiling = if until <= latest_end {
             latest_end.since(self.episode.active.start).as_secs_f64()
@@ -315,13 +321,13 @@ impl OutageTimer<'_> {
         };
 
         let mut seconds =
-            Estimate::without_interval(outage.seconds, trials.len(), trials.len() as u64);
+            IntervalEstimate::without_interval(outage.seconds, trials.len(), trials.len() as u64);
         seconds.interval = jackknife_margin(&replicates, self.analyses).map(|margin| {
             (
-                outage.at_least.min(outage.seconds - margin).max(0.0),
+                outage.min_seconds.min(outage.seconds - margin).max(0.0),
                 outage
-                    .at_most
-                    .max(ceiling.min(outage.seconds + outage.unseen_election.unwrap_or(margin))),
+                    .max_seconds
+                    .max(ceiling.min(outage.seconds + outage.election_margin.unwrap_or(margin))),
             )
         });
         if outage.is_ongoing {
@@ -331,17 +337,17 @@ impl OutageTimer<'_> {
         Downtime {
             seconds,
             requests: outage.requests,
-            failed: outage.disruption.map_or(0, |all| all.failed),
-            stalled: outage.disruption.map_or(0, |all| all.stalled),
+            failed: outage.disruption.map_or(0, |disruption| disruption.failed),
+            stalled: outage.disruption.map_or(0, |disruption| disruption.stalled),
             until,
         }
     }
 
-    fn time_outages(&self, trials: &[&RequestSeries]) -> TimedOutage {
+    fn measure_outage(&self, trials: &[&RequestSeries]) -> TimedOutage {
         let normal: Counts = RequestSeries::pooled_counts(trials, self.baseline, self.weight)
             .into_iter()
             .sum();
-        let limit = (normal.rate() + MAX_DISRUPTED).min(1.0 - MAX_DISRUPTED);
+        let limit = (normal.rate() + MAX_DISRUPTED_FRACTION).min(1.0 - MAX_DISRUPTED_FRACTION);
 
         let Episode {
             active, calm_until, ..
@@ -365,7 +371,7 @@ impl OutageTimer<'_> {
             if is_down {
                 self.add_down_run(&mut outage, trials, &run, is_certain);
             } else {
-                outage.at_most += self.hidden_seconds(&run, is_certain);
+                outage.max_seconds += self.max_undetected_seconds(&run, is_certain);
             }
         }
         outage
@@ -385,7 +391,7 @@ impl OutageTimer<'_> {
     }
 
     /// Returns how much downtime could hide in a run that looks healthy.
-    fn hidden_seconds(&self, run: &Run, is_certain: bool) -> f64 {
+    fn max_undetected_seconds(&self, run: &Run, is_certain: bool) -> f64 {
         // A calm without any errors gives no reason to suspect an outage.
         let is_calm = run.times.start >= self.episode.active.end
             && !self.episode.is_step_change
@@ -405,7 +411,7 @@ impl OutageTimer<'_> {
     /// Returns the bins in which one trial has the outage that the pooled `run` found.
     ///
     /// The run ends once fewer than 5% of the trials are down, which cuts off the slowest elections.
-    fn bins_of_outage(&self, series: &RequestSeries, run: &Run) -> Range<usize> {
+    fn outage_bins(&self, series: &RequestSeries, run: &Run) -> Range<usize> {
         let mut bins = self.grid.bins_in(run.times.clone());
         let Some(timeout) = self.election_timeout else {
             return bins;
@@ -433,13 +439,13 @@ impl OutageTimer<'_> {
         is_certain: bool,
     ) {
         /// A trial with this many simulated errors can be timed on its own.
-        const ENOUGH_ERRORS: f64 = 10.0;
+        const MIN_ERRORS_PER_TRIAL: f64 = 10.0;
 
         let by_trial: Vec<Disruption> = trials
             .iter()
-            .filter_map(|series| series.disruption_in(self.bins_of_outage(series, run)))
+            .filter_map(|series| series.disruption_in(self.outage_bins(series, run)))
             .collect();
-        let Some(pooled) = by_trial.iter().copied().reduce(Disruption::and) else {
+        let Some(pooled) = by_trial.iter().copied().reduce(Disruption::combine) else {
             return;
         };
 
@@ -453,34 +459,34 @@ impl OutageTimer<'_> {
         let mut seconds = envelope;
         if let Some(timeout) = self.election_timeout.filter(|&timeout| envelope >= timeout) {
             let mut shortest = envelope;
-            if errors_per_trial >= ENOUGH_ERRORS {
+            if errors_per_trial >= MIN_ERRORS_PER_TRIAL {
                 shortest = by_trial
                     .iter()
                     .map(Disruption::seconds)
                     .fold(envelope, f64::min);
                 shortest += UNSEEN_GAPS * envelope / errors_per_trial;
             }
-            *outage.unseen_election.get_or_insert(0.0) += (shortest + timeout - envelope).max(0.0);
-        } else if errors_per_trial >= ENOUGH_ERRORS {
+            *outage.election_margin.get_or_insert(0.0) += (shortest + timeout - envelope).max(0.0);
+        } else if errors_per_trial >= MIN_ERRORS_PER_TRIAL {
             let observed =
                 by_trial.iter().map(Disruption::seconds).sum::<f64>() / trials.len() as f64;
             seconds = envelope.min(observed * errors_per_trial / (errors_per_trial - 2.0));
         }
 
         outage.seconds += seconds;
-        outage.at_least += if is_certain {
+        outage.min_seconds += if is_certain {
             seconds.min(pooled.seconds())
         } else {
             0.0
         };
-        outage.at_most += seconds + UNSEEN_GAPS * gap;
+        outage.max_seconds += seconds + UNSEEN_GAPS * gap;
         outage.requests +=
             (run.counts.exposure * self.weight * (seconds / run.seconds().max(envelope)))
                 .max(pooled.requests() as f64);
         outage.disruption = Some(
             outage
                 .disruption
-                .map_or(pooled, |earlier| earlier.and(pooled)),
+                .map_or(pooled, |earlier| earlier.combine(pooled)),
         );
     }
 }

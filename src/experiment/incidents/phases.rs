@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Case, Episode, Phase, SegmentPosition, Stage, TimeGrid, Timing};
+use edgelag_model::case::{Case, Episode, IncidentTiming, Phase, SegmentPosition, Stage, TimeGrid};
 
-use super::recovery::{Aftermath, aftermaths};
+use super::recovery::{Aftermath, analyze_episodes};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample};
 
@@ -21,7 +21,7 @@ pub(crate) struct Phases {
 impl Phases {
     pub(crate) fn new(trials: &CaseTrials) -> Phases {
         let grid = TimeGrid::new(trials.case);
-        let aftermaths = aftermaths(trials, &grid);
+        let aftermaths = analyze_episodes(trials, &grid);
         let stages = segment_stages(&grid, &aftermaths);
 
         let mut segments: BTreeMap<Phase, Vec<usize>> = BTreeMap::new();
@@ -98,23 +98,23 @@ impl Phases {
     /// Lists the phases in which thresholds must hold, where `None` is the whole run.
     ///
     /// Each incident counts separately, so that a long peak can't dilute a short outage.
-    pub(crate) fn judged(&self) -> Vec<Option<Phase>> {
+    pub(crate) fn threshold_phases(&self) -> Vec<Option<Phase>> {
         let is_split = |phase: &Phase| {
             phase.incident.is_none()
                 && self
                     .iter()
                     .any(|other| other.stage == phase.stage && other.incident.is_some())
         };
-        let mut judged: Vec<_> = self
+        let mut phases: Vec<_> = self
             .iter()
             .filter(|phase| !is_split(phase))
             .cloned()
             .map(Some)
             .collect();
         if !self.has_incidents() {
-            judged.insert(0, None);
+            phases.insert(0, None);
         }
-        judged
+        phases
     }
 
     /// Returns the bins of a phase, or of all the measured time for `None`.
@@ -196,7 +196,7 @@ fn calm_stage(
 
 /// The measurements of one phase, or of whole trials.
 pub(crate) struct PhaseTrials<'a> {
-    pub(crate) whole: &'a CaseTrials<'a>,
+    pub(crate) full_trials: &'a CaseTrials<'a>,
     pub(crate) grid: &'a TimeGrid,
     pub(crate) phase: Option<Phase>,
     /// In time order.
@@ -207,23 +207,23 @@ pub(crate) struct PhaseTrials<'a> {
 impl<'a> PhaseTrials<'a> {
     /// Selects a phase, or all of the measured time for `None`.
     pub(crate) fn new(
-        whole: &'a CaseTrials<'a>,
+        full_trials: &'a CaseTrials<'a>,
         phases: &'a Phases,
         phase: Option<&Phase>,
     ) -> PhaseTrials<'a> {
         let segments = phase.map(|phase| phases.segments(phase));
-        let bins = phases.measured_bins(whole.case, phase);
+        let bins = phases.measured_bins(full_trials.case, phase);
         PhaseTrials {
-            whole,
+            full_trials,
             grid: &phases.grid,
             phase: phase.cloned(),
             bins,
-            restricted: segments.map(|segments| whole.restricted_to(segments)),
+            restricted: segments.map(|segments| full_trials.restricted_to(segments)),
         }
     }
 
     pub(crate) fn trials(&self) -> &CaseTrials<'a> {
-        self.restricted.as_ref().unwrap_or(self.whole)
+        self.restricted.as_ref().unwrap_or(self.full_trials)
     }
 
     pub(crate) fn seconds(&self) -> f64 {
@@ -235,7 +235,7 @@ impl<'a> PhaseTrials<'a> {
 
     /// Returns true if no fault affects the phase.
     pub(crate) fn is_fault_free(&self) -> bool {
-        let case = self.whole.case;
+        let case = self.full_trials.case;
         let is_calm = self
             .phase
             .as_ref()
@@ -243,7 +243,7 @@ impl<'a> PhaseTrials<'a> {
         case.faults.is_empty()
             || (is_calm
                 && case.incidents().iter().all(|incident| {
-                    matches!(incident.timing, Timing::Fixed(_)) && !incident.is_permanent
+                    matches!(incident.timing, IncidentTiming::Fixed(_)) && !incident.is_permanent
                 }))
     }
 
@@ -253,12 +253,12 @@ impl<'a> PhaseTrials<'a> {
     }
 
     /// Scales the effective sample of whole trials down to the phase.
-    pub(crate) fn narrow(&self, sample: EffectiveSample) -> EffectiveSample {
+    pub(crate) fn scale_sample(&self, sample: EffectiveSample) -> EffectiveSample {
         let Some(phase) = &self.phase else {
             return sample;
         };
 
-        let case = self.whole.case;
+        let case = self.full_trials.case;
         let end = self.bins.last().map(|&bin| self.grid.bin_times(bin).end);
         let is_unsampled = case
             .sample

@@ -6,7 +6,7 @@
 use edgelag_model::case::{Case, MetricKey, Resource};
 
 use super::overload::Overload;
-use super::row::Row;
+use super::row::SummaryRow;
 use crate::scope::Scope;
 
 /// From here on, machines that are half as large as assumed would be overloaded.
@@ -15,7 +15,7 @@ const BUSY_UTILIZATION: f64 = 0.5;
 /// Returns the name of the first busy servers whose capacity is assumed.
 pub(super) fn busy_assumed_servers(
     case: &Case,
-    rows: &[Row],
+    rows: &[SummaryRow],
     overload: Option<&Overload>,
 ) -> Option<String> {
     let stations = case
@@ -35,7 +35,7 @@ pub(super) fn busy_assumed_servers(
         let scope = Scope::from_station(case, &case.stations[station]);
         let is_overloaded = overload.is_some_and(|overload| overload.resource == name);
         let is_busy = rows.iter().any(|row| {
-            row.measure() == MetricKey::UTILIZATION
+            row.metric_key() == MetricKey::UTILIZATION
                 && row.estimate.value > BUSY_UTILIZATION
                 && row.scope().clone().with_phase(None) == scope
         });

@@ -3,27 +3,31 @@
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, MetricKey, MetricName, Namespace, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
+use edgelag_sim::counters::{BoundedCacheCounters, LocationCounters, Merge, NamespaceCounters};
 
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
 /// Adds the hit ratio of each tier, and the reads that no tier answered.
-pub(super) fn add_hits(table: &mut ScopeTable, namespace: &Namespace, tallies: &[&LocationTally]) {
-    let has_reads = tallies.iter().any(|tally| {
-        tally.op(OpKind::Read).started() > 0 || tally.op(OpKind::Update).checked.reads > 0
+pub(super) fn add_hits(
+    table: &mut ScopeTable,
+    namespace: &Namespace,
+    counters: &[&LocationCounters],
+) {
+    let has_reads = counters.iter().any(|trial| {
+        trial.op(OpKind::Read).started() > 0 || trial.op(OpKind::Update).checked.reads > 0
     });
     if !has_reads {
         return;
     }
 
-    let served = per_trial(tallies, |tally| (tally.cache_hits, tally.first.requests));
-    table.add_share(MetricKey::HIT_RATIO, &served);
+    let overall_hits = per_trial(counters, |trial| (trial.cache_hits, trial.first.requests));
+    table.add_fraction(MetricKey::HIT_RATIO, &overall_hits);
 
-    let coalesced = per_trial(tallies, |tally| {
-        (tally.first.coalesced, tally.first.requests)
+    let coalesced = per_trial(counters, |trial| {
+        (trial.first.coalesced, trial.first.requests)
     });
-    table.add_share(
+    table.add_fraction(
         MetricKey::rate(OpKind::Read, MetricName::CoalescedRatio),
         &coalesced,
     );
@@ -32,24 +36,24 @@ pub(super) fn add_hits(table: &mut ScopeTable, namespace: &Namespace, tallies: &
         .into_iter()
         .filter(|&tier| namespace.tier(tier).is_some())
     {
-        let hits = per_trial(tallies, |tally| {
+        let hits = per_trial(counters, |trial| {
             let counts = match tier {
-                _ if tier == namespace.first_tier() => tally.first,
-                Tier::Upper => tally.upper,
-                Tier::Local | Tier::Edge => tally.later_edge,
+                _ if tier == namespace.first_tier() => trial.first,
+                Tier::Upper => trial.upper,
+                Tier::Local | Tier::Edge => trial.later_edge,
             };
             (counts.hits, counts.requests)
         });
-        table.add_share(MetricKey::HIT_RATIO.with_op(OpLabel::Tier(tier)), &hits);
+        table.add_fraction(MetricKey::HIT_RATIO.with_op(OpLabel::Tier(tier)), &hits);
     }
 
-    let requests = per_trial(tallies, |tally| tally.origin_requests);
+    let requests = per_trial(counters, |trial| trial.origin_requests);
     table.add_per_second(
         MetricKey::rate(OpKind::Read, MetricName::OriginRequests),
         &requests,
     );
 
-    let bytes = per_trial(tallies, |tally| tally.origin_bytes);
+    let bytes = per_trial(counters, |trial| trial.origin_bytes);
     table.add_per_second(
         MetricKey::rate(OpKind::Read, MetricName::OriginBytes),
         &bytes,
@@ -57,14 +61,14 @@ pub(super) fn add_hits(table: &mut ScopeTable, namespace: &Namespace, tallies: &
 }
 
 /// Adds the requests that timers sent to the replicas.
-pub(super) fn add_polls(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let polls = per_trial(tallies, |tally| tally.polls);
+pub(super) fn add_polls(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
+    let polls = per_trial(counters, |trial| trial.polls);
     table.add_per_second(MetricKey::rate(OpKind::Read, MetricName::Polls), &polls);
 }
 
 /// Adds the purges of edge caches, if there were any.
-pub(super) fn add_purges(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let purges = per_trial(tallies, |tally| tally.edge_purges);
+pub(super) fn add_purges(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
+    let purges = per_trial(counters, |trial| trial.edge_purges);
     if purges.iter().any(|&sent| sent > 0) {
         table.add_per_second(
             MetricKey::rate(OpKind::Write, MetricName::EdgePurges),
@@ -77,21 +81,21 @@ pub(super) fn add_purges(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
 pub(super) fn add_capacity(
     table: &mut ScopeTable,
     case: &Case,
-    tallies: &[&NamespaceTally],
+    counters: &[&NamespaceCounters],
     location: Option<usize>,
 ) {
-    let caches = per_trial(tallies, |tally| {
-        cache_at(&tally.bounded_caches[Tier::Edge as usize], location)
+    let caches = per_trial(counters, |trial| {
+        cache_at(&trial.bounded_caches[Tier::Edge as usize], location)
     });
     if caches
         .iter()
-        .all(|cache| *cache == BoundedCacheTally::default())
+        .all(|cache| *cache == BoundedCacheCounters::default())
     {
         return;
     }
 
     let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.asked_bytes));
-    table.add_share(
+    table.add_fraction(
         MetricKey::rate(OpKind::Read, MetricName::ByteHitRatio),
         &hits,
     );
@@ -118,12 +122,12 @@ pub(super) fn add_capacity(
 }
 
 /// The counts of the cache at one location, or the sum over all locations for `None`.
-fn cache_at(caches: &[BoundedCacheTally], location: Option<usize>) -> BoundedCacheTally {
+fn cache_at(caches: &[BoundedCacheCounters], location: Option<usize>) -> BoundedCacheCounters {
     if let Some(location) = location {
         return caches.get(location).copied().unwrap_or_default();
     }
 
-    let mut sum = BoundedCacheTally::default();
+    let mut sum = BoundedCacheCounters::default();
     for cache in caches {
         sum.merge(cache);
     }

@@ -4,11 +4,11 @@
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{MetricName, Namespace};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, NamespaceTally};
+use edgelag_sim::counters::{LocationCounters, NamespaceCounters};
 use edgelag_stats::Resolution;
 
 use super::failures::{FailureMetrics, NamespaceFailures};
-use super::row::Row;
+use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
 use super::{
     caches, conflicts, cost, durations, failures, flows, routing, servers, sessions, staleness,
@@ -16,11 +16,11 @@ use super::{
 };
 use crate::incidents::phases::{PhaseTrials, Phases};
 use crate::scope::Scope;
-use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
+use crate::trials::{CaseTrials, EffectiveSample, MaxStaleness, per_trial};
 
 /// The scopes that get rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Detail {
+pub(super) enum RowDetail {
     /// Only all locations together, in each phase.
     Overall,
     /// Also each single location and each station.
@@ -29,32 +29,36 @@ pub(super) enum Detail {
 
 /// Returns the rows of whole trials, followed by those of each phase.
 pub(super) fn case_rows(
-    outcome: &CaseTrials,
+    trials: &CaseTrials,
     phases: &Phases,
     failure_metrics: &FailureMetrics,
-    detail: Detail,
-) -> Vec<Row> {
+    detail: RowDetail,
+) -> Vec<SummaryRow> {
     let rows_in = |phase| {
         period_rows(
-            &PhaseTrials::new(outcome, phases, phase),
+            &PhaseTrials::new(trials, phases, phase),
             failure_metrics,
             detail,
         )
     };
 
     let mut rows = rows_in(None);
-    rows.extend(cost::rows(outcome, phases));
+    rows.extend(cost::rows(trials, phases));
     rows.extend(phases.iter().flat_map(|phase| rows_in(Some(phase))));
     rows
 }
 
-fn period_rows(period: &PhaseTrials, failure_metrics: &FailureMetrics, detail: Detail) -> Vec<Row> {
-    let case = period.whole.case;
+fn period_rows(
+    period: &PhaseTrials,
+    failure_metrics: &FailureMetrics,
+    detail: RowDetail,
+) -> Vec<SummaryRow> {
+    let case = period.full_trials.case;
     let mut rows = Vec::new();
     for index in 0..case.namespaces.len() {
         let namespace = NamespaceTrials::new(period, index, failure_metrics);
         rows.extend(namespace.overall_rows());
-        if detail == Detail::Full {
+        if detail == RowDetail::Full {
             for location in 0..case.locations.len() {
                 rows.extend(namespace.location_rows(location));
             }
@@ -62,7 +66,7 @@ fn period_rows(period: &PhaseTrials, failure_metrics: &FailureMetrics, detail: D
     }
 
     rows.extend(flows::overall_rows(period));
-    if detail == Detail::Full {
+    if detail == RowDetail::Full {
         rows.extend(flows::location_rows(period));
         rows.extend(servers::rows(period));
     }
@@ -75,10 +79,10 @@ struct NamespaceTrials<'a> {
     /// The position of the namespace in its case.
     index: usize,
     namespace: &'a Namespace,
-    tallies: Vec<&'a NamespaceTally>,
+    counters: Vec<&'a NamespaceCounters>,
     failures: NamespaceFailures,
     sample: EffectiveSample,
-    longest_stale: LongestStale,
+    longest_stale: MaxStaleness,
 }
 
 impl<'a> NamespaceTrials<'a> {
@@ -87,9 +91,9 @@ impl<'a> NamespaceTrials<'a> {
         index: usize,
         failure_metrics: &FailureMetrics,
     ) -> NamespaceTrials<'a> {
-        let outcome = period.whole;
-        let namespace = &outcome.case.namespaces[index];
-        let mut sample = period.narrow(EffectiveSample::new(outcome, index));
+        let trials = period.full_trials;
+        let namespace = &trials.case.namespaces[index];
+        let mut sample = period.scale_sample(EffectiveSample::new(trials, index));
         if period.is_fault_free() {
             sample = sample.with_queue_evidence(period.trials(), NamespaceIx::from_position(index));
         }
@@ -98,44 +102,44 @@ impl<'a> NamespaceTrials<'a> {
             period,
             index,
             namespace,
-            tallies: period.trials().namespace_tallies(index),
-            failures: failure_metrics.of_namespace(&namespace.name),
+            counters: period.trials().namespace_counters(index),
+            failures: failure_metrics.for_namespace(&namespace.name),
             sample,
-            longest_stale: LongestStale::anywhere(outcome, NamespaceIx::from_position(index)),
+            longest_stale: MaxStaleness::for_namespace(trials, NamespaceIx::from_position(index)),
         }
     }
 
     /// The rows over all locations.
-    fn overall_rows(&self) -> Vec<Row> {
+    fn overall_rows(&self) -> Vec<SummaryRow> {
         let case = self.period.trials().case;
-        let tallies = &self.tallies;
+        let counters = &self.counters;
         let scope = Scope::for_namespace(&self.namespace.name);
         let mut table =
             ScopeTable::new(self.period.trials(), self.period.scope(scope), self.sample);
 
-        self.add_common_rows(&mut table, &per_trial(tallies, |tally| &tally.all), None);
+        self.add_common_rows(&mut table, &per_trial(counters, |trial| &trial.all), None);
 
-        staleness::add_not_found(&mut table, tallies);
+        staleness::add_not_found(&mut table, counters);
         if self.namespace.polls() {
-            caches::add_polls(&mut table, tallies);
+            caches::add_polls(&mut table, counters);
         }
-        conflicts::add_siblings(&mut table, tallies);
-        caches::add_purges(&mut table, tallies);
+        conflicts::add_siblings(&mut table, counters);
+        caches::add_purges(&mut table, counters);
         if !case.resets_counters(NamespaceIx::from_position(self.index)) {
-            conflicts::add_increments_kept(&mut table, tallies);
+            conflicts::add_increments_kept(&mut table, counters);
         }
-        conflicts::add_superseded_writes(&mut table, tallies);
-        time_stale::add_visibility(&mut table, tallies, self.longest_stale);
+        conflicts::add_superseded_writes(&mut table, counters);
+        time_stale::add_visibility(&mut table, counters, self.longest_stale);
         if case.tests_for_lost_writes(self.namespace) {
-            failures::add_lost_writes(&mut table, tallies);
+            failures::add_lost_writes(&mut table, counters);
         }
 
         table.into_rows()
     }
 
     /// The rows of the location at this position.
-    fn location_rows(&self, location: usize) -> Vec<Row> {
-        let Some(tallies) = self.period.trials().location_tallies(self.index, location) else {
+    fn location_rows(&self, location: usize) -> Vec<SummaryRow> {
+        let Some(counters) = self.period.trials().location_counters(self.index, location) else {
             return Vec::new();
         };
 
@@ -144,10 +148,10 @@ impl<'a> NamespaceTrials<'a> {
         let mut table = ScopeTable::new(
             self.period.trials(),
             self.period.scope(scope),
-            self.sample.at(&tallies),
+            self.sample.at_location(&counters),
         );
 
-        self.add_common_rows(&mut table, &tallies, Some(location));
+        self.add_common_rows(&mut table, &counters, Some(location));
         table.into_rows()
     }
 
@@ -155,71 +159,73 @@ impl<'a> NamespaceTrials<'a> {
     fn add_common_rows(
         &self,
         table: &mut ScopeTable,
-        tallies: &[&LocationTally],
+        counters: &[&LocationCounters],
         location: Option<usize>,
     ) {
         for op in OpKind::ALL {
-            failures::add_failures(table, op, tallies, self.failures);
-            failures::add_throughput(table, op, tallies);
+            failures::add_failures(table, op, counters, self.failures);
+            failures::add_throughput(table, op, counters);
 
-            let is_answered = tallies.iter().any(|tally| tally.op(op).latency.count() > 0);
-            if !is_answered {
+            let has_successes = counters
+                .iter()
+                .any(|trial| trial.op(op).latency.count() > 0);
+            if !has_successes {
                 continue;
             }
             if matches!(op, OpKind::Read | OpKind::Update) {
-                staleness::add_staleness(table, op, tallies);
+                staleness::add_staleness(table, op, counters);
             }
-            durations::add_latency(table, op, tallies);
+            durations::add_latency(table, op, counters);
         }
 
-        durations::add_latency_of_all_writes(table, tallies, |tally, op| &tally.op(op).latency);
-        self.add_staleness_window(table, tallies, location);
-        conflicts::add_updates(table, self.namespace, tallies);
-        caches::add_hits(table, self.namespace, tallies);
-        routing::add_routing(table, NamespaceIx::from_position(self.index), tallies);
-        sessions::add_violations(table, tallies);
-        caches::add_capacity(table, self.period.trials().case, &self.tallies, location);
+        durations::add_combined_write_latency(table, counters, |trial, op| &trial.op(op).latency);
+        self.add_staleness_window(table, counters, location);
+        conflicts::add_updates(table, self.namespace, counters);
+        caches::add_hits(table, self.namespace, counters);
+        routing::add_routing(table, NamespaceIx::from_position(self.index), counters);
+        sessions::add_violations(table, counters);
+        caches::add_capacity(table, self.period.trials().case, &self.counters, location);
     }
 
     fn add_staleness_window(
         &self,
         table: &mut ScopeTable,
-        tallies: &[&LocationTally],
+        counters: &[&LocationCounters],
         location: Option<usize>,
     ) {
         let case = self.period.trials().case;
-        let anywhere = self.longest_stale;
+        let overall_longest = self.longest_stale;
 
         // Without writes, 0 s would say nothing about the system.
-        let is_written = case.write_rate(NamespaceIx::from_position(self.index)) > 0.0;
-        if !is_written && anywhere.nanos == 0 {
+        let has_writes = case.write_rate(NamespaceIx::from_position(self.index)) > 0.0;
+        if !has_writes && overall_longest.nanos == 0 {
             return;
         }
 
         let (longest, resolution) = match location {
             Some(position) => {
-                let whole = self
+                let whole_run_counters = self
                     .period
-                    .whole
-                    .location_tallies(self.index, position)
+                    .full_trials
+                    .location_counters(self.index, position)
                     .unwrap_or_default();
                 (
-                    anywhere.at(case, self.namespace, &whole),
+                    overall_longest.at_location(case, self.namespace, &whole_run_counters),
                     Resolution::Coarse,
                 )
             }
-            None => (anywhere, Resolution::Fine),
+            None => (overall_longest, Resolution::Fine),
         };
         let maximum = if self.period.phase.is_some() {
-            longest.in_phase(self.namespace, tallies)
+            longest.in_phase(self.namespace, counters)
         } else {
             longest
         };
-        time_stale::add_max_staleness(table, tallies, maximum);
+        time_stale::add_max_staleness(table, counters, maximum);
         time_stale::add_windows(
             table,
             MetricName::Staleness,
-            &per_trial(tallies, |tally| &tally.stale_times),
+            &per_trial(counters, |trial| &trial.stale_times),
             longest,
             resolution,
         );

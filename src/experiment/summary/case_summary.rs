@@ -3,22 +3,22 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use edgelag_base::{Duration, NamespaceIx, StationIx};
-use edgelag_model::case::{MetricKey, MetricName, Phase, Population, UnknownQueue};
+use edgelag_model::case::{ClientGroup, MetricKey, MetricName, Phase, UnmodeledQueue};
 use edgelag_model::station::ServiceKind;
-use edgelag_stats::SampledEstimate;
+use edgelag_stats::TrialEstimate;
 
-use super::case_rows::{Detail, case_rows};
+use super::case_rows::{RowDetail, case_rows};
 use super::failures::FailureMetrics;
 use super::incidents;
 use super::overload::{Overload, find_overload};
-use super::row::Row;
+use super::row::SummaryRow;
 use super::servers::{ServerTimeline, server_timelines};
 use super::unseen_tails::cover_unseen_tails;
 use crate::incidents::downtime::Outage;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::summary::assumed_capacity::busy_assumed_servers;
-use crate::summary::sampled_queues::{cover_model_error, remove_unknown};
+use crate::summary::sampled_queues::{cover_model_error, remove_unmodeled};
 use crate::trials::CaseTrials;
 
 /// The estimates of one case.
@@ -31,7 +31,7 @@ pub struct CaseSummary {
     /// The values of single trials; empty unless they were requested.
     pub trials: Vec<TrialRows>,
     /// The queue because of which rows are missing, if any.
-    pub(crate) unknown_queue: Option<UnknownQueue>,
+    pub(crate) unmodeled_queue: Option<UnmodeledQueue>,
     /// The downtime of each namespace in each incident.
     pub outages: Vec<Outage>,
     /// How long errors or a backlog last after a cold start, if they occur and then end.
@@ -44,11 +44,11 @@ pub struct CaseSummary {
     /// The stations whose [`Stall`](edgelag_model::station::Stall) the trials may have missed.
     pub(crate) unseen_stalls: Vec<StationIx>,
     /// The phases in which thresholds must hold, where `None` is the whole run.
-    pub judged_phases: Vec<Option<Phase>>,
+    pub checked_phases: Vec<Option<Phase>>,
     /// The phase that shows normal operation. `None` if the case has no incidents.
     pub normal_phase: Option<Phase>,
     /// First the rows of the whole run, then those of phases.
-    rows: Vec<Row>,
+    rows: Vec<SummaryRow>,
     whole_run_count: usize,
     position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>>,
     positions_by_metric: FxHashMap<MetricName, Vec<usize>>,
@@ -60,76 +60,76 @@ pub struct TrialRows {
     /// The number of the trial, from 0.
     pub number: u32,
     /// Its values, in the order of the estimates.
-    pub rows: Vec<Row>,
+    pub rows: Vec<SummaryRow>,
 }
 
 impl CaseSummary {
     /// Everything that reports show. `failure_metrics` must cover all cases of the run, so that all
     /// of them report the same metrics.
-    pub fn new(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
-        let phases = Phases::new(outcome);
+    pub fn new(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
+        let phases = Phases::new(trials);
         CaseSummary {
-            server_timelines: server_timelines(outcome, &phases),
-            ..CaseSummary::build(outcome, &phases, failure_metrics, Detail::Full)
+            server_timelines: server_timelines(trials, &phases),
+            ..CaseSummary::build(trials, &phases, failure_metrics, RowDetail::Full)
         }
     }
 
     /// Only the rows, for thresholds and objectives. They contain all failure metrics, so a failure
     /// that never occurred has the value 0.
-    pub(crate) fn for_thresholds(outcome: &CaseTrials) -> CaseSummary {
+    pub(crate) fn for_thresholds(trials: &CaseTrials) -> CaseSummary {
         CaseSummary::build(
-            outcome,
-            &Phases::new(outcome),
-            &FailureMetrics::all_of(outcome.case),
-            Detail::Full,
+            trials,
+            &Phases::new(trials),
+            &FailureMetrics::all_enabled(trials.case),
+            RowDetail::Full,
         )
     }
 
     /// Only the rows over all locations.
     pub(super) fn without_locations(
-        outcome: &CaseTrials,
+        trials: &CaseTrials,
         failure_metrics: &FailureMetrics,
     ) -> CaseSummary {
         CaseSummary::build(
-            outcome,
-            &Phases::new(outcome),
+            trials,
+            &Phases::new(trials),
             failure_metrics,
-            Detail::Overall,
+            RowDetail::Overall,
         )
     }
 
     fn build(
-        outcome: &CaseTrials,
+        trials: &CaseTrials,
         phases: &Phases,
         failure_metrics: &FailureMetrics,
-        detail: Detail,
+        detail: RowDetail,
     ) -> CaseSummary {
-        let analyze = |trials: &CaseTrials| {
-            let mut rows = case_rows(trials, phases, failure_metrics, detail);
-            let (per_incident, outages) = match detail {
-                Detail::Full => incidents::rows(trials, phases),
-                Detail::Overall => Default::default(),
+        let analyze = |subset: &CaseTrials| {
+            let mut rows = case_rows(subset, phases, failure_metrics, detail);
+            let (incident_rows, outages) = match detail {
+                RowDetail::Full => incidents::rows(subset, phases),
+                RowDetail::Overall => Default::default(),
             };
-            rows.extend(per_incident);
+            rows.extend(incident_rows);
             (rows, outages)
         };
 
-        let (mut rows, outages) = analyze(outcome);
+        let (mut rows, outages) = analyze(trials);
         rows.sort_by_key(|row| row.scope().phase().is_some());
-        match outcome.unknown_queue() {
-            Some(queue) => remove_unknown(&mut rows, outcome.case, queue),
-            None => cover_model_error(&mut rows, outcome, |trials| analyze(trials).0),
+        match trials.unmodeled_queue() {
+            Some(queue) => remove_unmodeled(&mut rows, trials.case, queue),
+            None => cover_model_error(&mut rows, trials, |subset| analyze(subset).0),
         }
-        cover_unseen_tails(&mut rows, outcome.case);
-        finish_intervals(&mut rows, outcome);
+        cover_unseen_tails(&mut rows, trials.case);
+        finalize_intervals(&mut rows, trials);
 
         let mut position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>> =
             FxHashMap::default();
         let mut positions_by_metric: FxHashMap<MetricName, Vec<usize>> = FxHashMap::default();
         for (position, row) in rows.iter().enumerate() {
-            let in_scope = position_by_key.entry(row.scope().clone()).or_default();
-            let earlier = in_scope.insert(row.measure(), position);
-            debug_assert!(earlier.is_none(), "two rows have the key {:?}", row.key);
+            let scope_index = position_by_key.entry(row.scope().clone()).or_default();
+            let duplicate = scope_index.insert(row.metric_key(), position);
+            debug_assert!(duplicate.is_none(), "two rows have the key {:?}", row.key);
 
             positions_by_metric
                 .entry(row.metric())
@@ -137,17 +137,17 @@ impl CaseSummary {
                 .push(position);
         }
 
-        let overload = find_overload(outcome, phases);
+        let overload = find_overload(trials, phases);
         CaseSummary {
-            label: outcome.case.label.clone(),
-            unknown_queue: outcome.unknown_queue().cloned(),
+            label: trials.case.label.clone(),
+            unmodeled_queue: trials.unmodeled_queue().cloned(),
             outages,
-            observed_faults: observed_faults(outcome),
-            unseen_stalls: unseen_stalls(outcome),
+            observed_faults: observed_faults(trials),
+            unseen_stalls: unseen_stalls(trials),
             cold_start_time: phases.cold_start_time(),
-            assumed_servers: busy_assumed_servers(outcome.case, &rows, overload.as_ref()),
+            assumed_servers: busy_assumed_servers(trials.case, &rows, overload.as_ref()),
             overload,
-            judged_phases: phases.judged(),
+            checked_phases: phases.threshold_phases(),
             normal_phase: phases.has_incidents().then(|| phases.normal()),
             server_timelines: Vec::new(),
             trials: Vec::new(),
@@ -158,12 +158,13 @@ impl CaseSummary {
         }
     }
 
-    pub(super) fn add_trials(&mut self, outcome: &CaseTrials, failure_metrics: &FailureMetrics) {
-        let phases = Phases::new(outcome);
-        for trial in outcome.one_by_one() {
-            let mut rows = CaseSummary::build(&trial, &phases, failure_metrics, Detail::Full).rows;
+    pub(super) fn add_trials(&mut self, trials: &CaseTrials, failure_metrics: &FailureMetrics) {
+        let phases = Phases::new(trials);
+        for trial in trials.split_by_trial() {
+            let mut rows =
+                CaseSummary::build(&trial, &phases, failure_metrics, RowDetail::Full).rows;
             // Recovery is detected in all trials together.
-            rows.retain(|row| self.is_reported(row) && row.measure() != MetricKey::RECOVERY);
+            rows.retain(|row| self.is_reported(row) && row.metric_key() != MetricKey::RECOVERY);
             self.trials.push(TrialRows {
                 number: trial.numbers[0],
                 rows,
@@ -173,24 +174,24 @@ impl CaseSummary {
 
     /// Returns the estimates over whole trials, for comparison with a formula or a measurement that
     /// covers the same time. Users see [`CaseSummary::reported_rows`] instead.
-    pub fn rows(&self) -> &[Row] {
+    pub fn rows(&self) -> &[SummaryRow] {
         &self.rows[..self.whole_run_count]
     }
 
     /// Returns the rows of `summary.csv`, which omit whatever depends on the trial length.
-    pub fn reported_rows(&self) -> impl Iterator<Item = &Row> {
+    pub fn reported_rows(&self) -> impl Iterator<Item = &SummaryRow> {
         self.rows.iter().filter(|row| self.is_reported(row))
     }
 
-    pub(crate) fn reported(&self, scope: &Scope, key: MetricKey) -> Option<&Row> {
+    pub(crate) fn get_reported(&self, scope: &Scope, key: MetricKey) -> Option<&SummaryRow> {
         self.get(scope, key).filter(|row| self.is_reported(row))
     }
 
-    fn is_reported(&self, row: &Row) -> bool {
+    fn is_reported(&self, row: &SummaryRow) -> bool {
         let is_diluted = self.normal_phase.is_some()
             && row.scope().phase().is_none()
-            && row.measure().is_time_average();
-        !is_diluted && !self.is_invalid(row.measure())
+            && row.metric_key().is_time_average();
+        !is_diluted && !self.is_invalid(row.metric_key())
     }
 
     /// Returns true if an overload leaves the metric without a meaningful value.
@@ -201,20 +202,20 @@ impl CaseSummary {
     }
 
     /// One estimate, in constant time; `None` if nothing was measured for it.
-    pub fn get(&self, scope: &Scope, measure: MetricKey) -> Option<&Row> {
-        let &position = self.position_by_key.get(scope)?.get(&measure)?;
+    pub fn get(&self, scope: &Scope, key: MetricKey) -> Option<&SummaryRow> {
+        let &position = self.position_by_key.get(scope)?.get(&key)?;
         Some(&self.rows[position])
     }
 
     /// The estimates of a metric over the whole run, for all operations and statistics. Like the
     /// following methods, it keeps the order of [`CaseSummary::rows`] and reads no other metric.
-    pub fn of_metric(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
-        self.of_metric_with_phases(metric)
+    pub fn metric_rows(&self, metric: MetricName) -> impl Iterator<Item = &SummaryRow> {
+        self.metric_rows_with_phases(metric)
             .filter(|row| row.scope().phase().is_none())
     }
 
-    /// [`CaseSummary::of_metric`], followed by the estimates of the metric in all phases.
-    pub fn of_metric_with_phases(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
+    /// [`CaseSummary::metric_rows`], followed by the estimates of the metric in all phases.
+    pub fn metric_rows_with_phases(&self, metric: MetricName) -> impl Iterator<Item = &SummaryRow> {
         self.positions_by_metric
             .get(&metric)
             .into_iter()
@@ -224,14 +225,14 @@ impl CaseSummary {
 }
 
 /// Makes guaranteed zeros exact, and widens the other intervals for the run's interim analyses.
-fn finish_intervals(rows: &mut [Row], outcome: &CaseTrials) {
-    let case = outcome.case;
+fn finalize_intervals(rows: &mut [SummaryRow], trials: &CaseTrials) {
+    let case = trials.case;
     let namespaces: FxHashMap<&str, NamespaceIx> = case
         .namespace_indices()
         .map(|index| (case.namespaces[index].name.as_str(), index))
         .collect();
-    let is_ruled_out = |row: &Row| {
-        if row.measure().counts_failed_flows() {
+    let is_ruled_out = |row: &SummaryRow| {
+        if row.metric_key().counts_failed_flows() {
             let flow = case
                 .flows
                 .iter()
@@ -239,46 +240,46 @@ fn finish_intervals(rows: &mut [Row], outcome: &CaseTrials) {
             return flow.is_some_and(|flow| case.rules_out_failures(flow, row.stat()));
         }
         let index = row.namespace().and_then(|name| namespaces.get(name));
-        index.is_some_and(|&index| case.rules_out(index, row.measure()))
+        index.is_some_and(|&index| case.rules_out(index, row.metric_key()))
     };
 
     for row in rows {
         if row.estimate.value == 0.0 && is_ruled_out(row) {
-            row.change(SampledEstimate::into_exact);
+            row.update_estimate(TrialEstimate::into_exact);
         } else {
-            row.change(|sampled| sampled.with_interim_interval(outcome.analyses));
+            row.update_estimate(|estimate| estimate.with_interim_interval(trials.analyses));
         }
     }
 }
 
-fn observed_faults(outcome: &CaseTrials) -> FxHashSet<String> {
-    let periods = outcome.trials.iter().flat_map(|trial| &trial.faults);
+fn observed_faults(trials: &CaseTrials) -> FxHashSet<String> {
+    let periods = trials.trials.iter().flat_map(|trial| &trial.faults);
     periods
         .filter(|period| {
-            period.until > outcome.case.warmup.as_nanos()
-                && period.from < outcome.case.duration.as_nanos()
+            period.until > trials.case.warmup.as_nanos()
+                && period.from < trials.case.duration.as_nanos()
         })
-        .map(|period| outcome.case.faults[usize::from(period.fault)].name.clone())
+        .map(|period| trials.case.faults[usize::from(period.fault)].name.clone())
         .collect()
 }
 
 /// Lists the stations that served too few requests for their stall to show. The stations of one
 /// owner are counted together, because most of them may be nearly idle.
-fn unseen_stalls(outcome: &CaseTrials) -> Vec<StationIx> {
+fn unseen_stalls(trials: &CaseTrials) -> Vec<StationIx> {
     /// With this many expected, only one run in 3,000 has none.
-    const MIN_STALLS: f64 = 8.0;
+    const MIN_EXPECTED_STALLS: f64 = 8.0;
 
-    let case = outcome.case;
+    let case = trials.case;
     let stations = (0..case.stations.len()).map(StationIx::from_position);
-    let writes: f64 = case
-        .populations
+    let write_rate: f64 = case
+        .client_groups
         .iter()
-        .map(Population::writes_per_second)
+        .map(ClientGroup::writes_per_second)
         .sum();
-    let operations: f64 = case
-        .populations
+    let op_rate: f64 = case
+        .client_groups
         .iter()
-        .map(Population::operations_per_second)
+        .map(ClientGroup::operations_per_second)
         .sum();
 
     let is_unseen = |&station: &StationIx| {
@@ -291,16 +292,17 @@ fn unseen_stalls(outcome: &CaseTrials) -> Vec<StationIx> {
             .clone()
             .filter(|&other| case.stations[other].owner == spec.owner);
         let served: u64 = peers
-            .flat_map(|peer| outcome.station_tallies(peer))
-            .map(|tally| tally.waits.count())
+            .flat_map(|peer| trials.station_counters(peer))
+            .map(|counters| counters.waits.count())
             .sum();
         let fraction = if stall.kind == ServiceKind::ReplicaWrite {
-            writes / operations
+            write_rate / op_rate
         } else {
             1.0
         };
-        let simulated = fraction * served as f64 / case.greatest_typical_weights().of_read();
-        simulated > 0.0 && simulated < MIN_STALLS * stall.requests
+        let simulated_requests =
+            fraction * served as f64 / case.max_typical_weights().read_weight();
+        simulated_requests > 0.0 && simulated_requests < MIN_EXPECTED_STALLS * stall.requests
     };
     stations.clone().filter(is_unseen).collect()
 }

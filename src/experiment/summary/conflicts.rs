@@ -2,8 +2,8 @@
 
 use edgelag_model::case::{MetricKey, MetricName, Namespace, Stat};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, NamespaceTally};
-use edgelag_stats::Estimate;
+use edgelag_sim::counters::{LocationCounters, NamespaceCounters};
+use edgelag_stats::IntervalEstimate;
 
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
@@ -13,41 +13,42 @@ use crate::trials::per_trial;
 pub(super) fn add_updates(
     table: &mut ScopeTable,
     namespace: &Namespace,
-    tallies: &[&LocationTally],
+    counters: &[&LocationCounters],
 ) {
-    let updates = per_trial(tallies, |tally| &tally.updates);
+    let updates = per_trial(counters, |trial| &trial.updates);
     let blind = per_trial(&updates, |trial| (trial.blind, trial.committed));
     let overwritten = per_trial(&updates, |trial| (trial.overwritten, trial.committed));
 
-    let lost = MetricKey::rate(OpKind::Update, MetricName::LostUpdates);
+    let lost_key = MetricKey::rate(OpKind::Update, MetricName::LostUpdates);
     if namespace.conflicts.merges() {
-        table.add_share(lost, &overwritten);
+        table.add_fraction(lost_key, &overwritten);
     } else {
-        table.add_share(lost, &blind);
+        table.add_fraction(lost_key, &blind);
     }
-    table.add_share(
+    table.add_fraction(
         MetricKey::rate(OpKind::Update, MetricName::OverwrittenUpdates),
         &overwritten,
     );
 }
 
 /// Adds the number of siblings that reads and the gets of updates returned.
-pub(super) fn add_siblings(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+pub(super) fn add_siblings(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     for (index, op) in [OpKind::Read, OpKind::Update].into_iter().enumerate() {
-        let siblings = per_trial(tallies, |tally| tally.siblings[index]);
+        let siblings = per_trial(counters, |trial| trial.siblings[index]);
         let reads = siblings.iter().map(|trial| trial.reads).sum();
         if reads == 0 {
             continue;
         }
 
-        let returned = per_trial(&siblings, |trial| (trial.returned as f64, trial.reads));
-        table.add_mean(MetricKey::mean(op, MetricName::Siblings), &returned);
+        let sibling_counts = per_trial(&siblings, |trial| (trial.returned as f64, trial.reads));
+        table.add_mean(MetricKey::mean(op, MetricName::Siblings), &sibling_counts);
 
-        let several = per_trial(&siblings, |trial| (trial.several, trial.reads));
-        table.add_share(MetricKey::rate(op, MetricName::Siblings), &several);
+        let conflicted_reads = per_trial(&siblings, |trial| (trial.several, trial.reads));
+        table.add_fraction(MetricKey::rate(op, MetricName::Siblings), &conflicted_reads);
 
-        let most = siblings.iter().map(|trial| trial.most).max().unwrap_or(0);
-        let estimate = Estimate::without_interval(f64::from(most), tallies.len(), reads);
+        let max_siblings = siblings.iter().map(|trial| trial.most).max().unwrap_or(0);
+        let estimate =
+            IntervalEstimate::without_interval(f64::from(max_siblings), counters.len(), reads);
         table.add_observed(
             MetricKey::new(op, MetricName::Siblings, Stat::Max),
             estimate,
@@ -56,18 +57,18 @@ pub(super) fn add_siblings(table: &mut ScopeTable, tallies: &[&NamespaceTally]) 
 }
 
 /// Adds the share of the committed updates that a counter would still contain.
-pub(super) fn add_increments_kept(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let kept = per_trial(tallies, |tally| tally.updates_kept.as_fraction());
-    table.add_share(
+pub(super) fn add_increments_kept(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
+    let kept = per_trial(counters, |trial| trial.updates_kept.as_fraction());
+    table.add_fraction(
         MetricKey::rate(OpKind::Update, MetricName::IncrementsKept),
         &kept,
     );
 }
 
 /// Adds the share of writes that lost against an earlier one because of their timestamps.
-pub(super) fn add_superseded_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let superseded = per_trial(tallies, |tally| tally.superseded.as_pair());
-    table.add_share(
+pub(super) fn add_superseded_writes(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
+    let superseded = per_trial(counters, |trial| trial.superseded.as_pair());
+    table.add_fraction(
         MetricKey::rate(OpKind::Write, MetricName::SupersededWrites),
         &superseded,
     );

@@ -9,10 +9,10 @@ use edgelag_model::case::{Case, MetricKey, Namespace, Phase, Stage};
 use edgelag_model::price::{CostItem, MONTH, Price};
 use edgelag_model::topology::Location;
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::NamespaceTally;
-use edgelag_stats::{SampledEstimate, sampled_ratio};
+use edgelag_sim::counters::NamespaceCounters;
+use edgelag_stats::{TrialEstimate, estimate_ratio};
 
-use super::row::Row;
+use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
@@ -25,22 +25,22 @@ const REGION_KM: f64 = 100.0;
 type Bill = BTreeMap<CostItem, f64>;
 
 /// Returns the cost of each priced namespace, and their total if there are several.
-pub(super) fn rows(whole: &CaseTrials, phases: &Phases) -> Vec<Row> {
-    let case = whole.case;
-    let priced = case
+pub(super) fn rows(whole_run: &CaseTrials, phases: &Phases) -> Vec<SummaryRow> {
+    let case = whole_run.case;
+    let priced_namespaces = case
         .namespaces
         .iter()
         .positions(|namespace| namespace.price.is_some())
         .collect_vec();
-    if priced.is_empty() {
+    if priced_namespaces.is_empty() {
         return Vec::new();
     }
 
     let segments = normal_segments(case, phases);
-    let restricted = phases
+    let normal_trials = phases
         .has_incidents()
-        .then(|| whole.restricted_to(&segments));
-    let trials = restricted.as_ref().unwrap_or(whole);
+        .then(|| whole_run.restricted_to(&segments));
+    let trials = normal_trials.as_ref().unwrap_or(whole_run);
     let intensity = relative_traffic(case, phases, &segments);
 
     let rows_for = |scope: Scope, namespaces: &[usize]| {
@@ -53,7 +53,8 @@ pub(super) fn rows(whole: &CaseTrials, phases: &Phases) -> Vec<Row> {
         {
             let mut total = Bill::new();
             for &index in namespaces {
-                for (item, cost) in bill(case, index, &trial.namespaces[index], seconds * intensity)
+                for (item, cost) in
+                    monthly_bill(case, index, &trial.namespaces[index], seconds * intensity)
                 {
                     *total.entry(item).or_default() += cost;
                 }
@@ -61,20 +62,24 @@ pub(super) fn rows(whole: &CaseTrials, phases: &Phases) -> Vec<Row> {
             bills.push(total);
         }
 
-        let mut table = ScopeTable::new(trials, scope, EffectiveSample::from_trials(bills.len()));
+        let mut table = ScopeTable::new(
+            trials,
+            scope,
+            EffectiveSample::from_trial_count(bills.len()),
+        );
         add_bills(&mut table, &bills);
         table.into_rows()
     };
 
     let mut rows = Vec::new();
-    for &index in &priced {
+    for &index in &priced_namespaces {
         rows.extend(rows_for(
             Scope::for_namespace(&case.namespaces[index].name),
             &[index],
         ));
     }
-    if priced.len() > 1 {
-        rows.extend(rows_for(Scope::ALL, &priced));
+    if priced_namespaces.len() > 1 {
+        rows.extend(rows_for(Scope::ALL, &priced_namespaces));
     }
     rows
 }
@@ -127,35 +132,35 @@ fn add_bills(table: &mut ScopeTable, bills: &[Bill]) {
 
     for item in first.keys() {
         let costs = per_trial(bills, |bill| bill[item]);
-        table.add(MetricKey::cost_of(*item), mean_cost(&costs));
+        table.add(MetricKey::item_cost(*item), mean_cost(&costs));
     }
 }
 
 /// The mean over trials. If all trials have the same cost, the result is exactly this cost, without
 /// rounding errors.
-fn mean_cost(costs: &[f64]) -> Option<SampledEstimate> {
-    let mut sampled = sampled_ratio(&per_trial(costs, |&cost| (cost, 1)))?;
+fn mean_cost(costs: &[f64]) -> Option<TrialEstimate> {
+    let mut mean = estimate_ratio(&per_trial(costs, |&cost| (cost, 1)))?;
 
     let first = costs[0];
     if costs.iter().all(|&cost| cost == first) {
-        sampled.estimate.value = first;
-        sampled.estimate.interval = sampled.estimate.interval.map(|_| (first, first));
-        sampled.variation.deviations.fill(0.0);
+        mean.estimate.value = first;
+        mean.estimate.interval = mean.estimate.interval.map(|_| (first, first));
+        mean.variation.deviations.fill(0.0);
     }
-    Some(sampled)
+    Some(mean)
 }
 
 /// The bill of the namespace at this position. Scales the counts of `seconds` to a month before
 /// applying prices, because free allowances are monthly.
-fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill {
+fn monthly_bill(case: &Case, index: usize, counters: &NamespaceCounters, seconds: f64) -> Bill {
     let namespace = &case.namespaces[index];
     let mut bill = Bill::new();
     let Some(price) = &namespace.price else {
         return bill;
     };
 
-    for (item, item_price) in &price.parts {
-        let quantity = billed_quantity(*item, case, namespace, tally) as f64;
+    for (item, item_price) in &price.items {
+        let quantity = billed_quantity(*item, case, namespace, counters) as f64;
         let per_month = match item {
             CostItem::Machines => quantity * billed_machines(case, index, price),
             CostItem::Storage | CostItem::Base => quantity,
@@ -163,12 +168,12 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
         };
 
         let factor = if item_price.each_region {
-            (1 + other_regions(case, namespace)) as f64 * mean_factor(namespace, price)
+            (1 + remote_region_count(case, namespace)) as f64 * mean_price_factor(namespace, price)
         } else {
             match item {
-                CostItem::OriginRequests => factor_of_origin_requests(namespace, price, tally),
+                CostItem::OriginRequests => origin_price_factor(namespace, price, counters),
                 CostItem::Reads | CostItem::Writes | CostItem::Deletes | CostItem::Storage => {
-                    mean_factor(namespace, price)
+                    mean_price_factor(namespace, price)
                 }
                 // The quantity of machines is weighted already.
                 CostItem::Machines
@@ -187,13 +192,13 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
 /// its region. Of namespaces that share machines and have the same price for them, only the first
 /// one pays.
 fn billed_machines(case: &Case, index: usize, price: &Price) -> f64 {
-    let mut paid = BTreeSet::new();
+    let mut billed_pools = BTreeSet::new();
     for earlier in &case.namespaces[..index] {
         if let Some(earlier_price) = &earlier.price {
-            unpaid_machines(case, earlier, earlier_price, &mut paid);
+            claim_machines(case, earlier, earlier_price, &mut billed_pools);
         }
     }
-    unpaid_machines(case, &case.namespaces[index], price, &mut paid)
+    claim_machines(case, &case.namespaces[index], price, &mut billed_pools)
 }
 
 /// Machines that are billed together: a station, or the one machine of replicas without any.
@@ -202,57 +207,59 @@ struct BilledPool {
     at: LocationIx,
     station: Option<StationIx>,
     /// The bits of the price of one machine.
-    price: u64,
+    price_bits: u64,
 }
 
 /// The weighted machines of a namespace that are not `paid` yet. Adds them to that set.
-fn unpaid_machines(
+fn claim_machines(
     case: &Case,
     namespace: &Namespace,
     price: &Price,
-    paid: &mut BTreeSet<BilledPool>,
+    billed_pools: &mut BTreeSet<BilledPool>,
 ) -> f64 {
     let mut machines = 0.0;
     for replica in namespace.placement.replicas() {
         let at = namespace.placement.at[replica];
-        let mut pay = |station, count: u32| {
+        let mut claim = |station, count: u32| {
             let pool = BilledPool {
                 at,
                 station,
-                price: price.machine_price(replica).to_bits(),
+                price_bits: price.machine_price(replica).to_bits(),
             };
-            if paid.insert(pool) {
-                machines += f64::from(count) * price.factor_of(replica);
+            if billed_pools.insert(pool) {
+                machines += f64::from(count) * price.replica_factor(replica);
             }
         };
 
         let stations = case.replica_stations(namespace, at);
         if stations.is_empty() {
-            pay(None, 1);
+            claim(None, 1);
         }
         for station in stations {
-            pay(Some(station), case.stations[station].sharding.machines);
+            claim(Some(station), case.stations[station].sharding.machines);
         }
     }
     machines
 }
 
 /// The mean factor of the regions of the replicas.
-fn mean_factor(namespace: &Namespace, price: &Price) -> f64 {
+fn mean_price_factor(namespace: &Namespace, price: &Price) -> f64 {
     let placement = &namespace.placement;
     let locations = placement
         .replicas()
-        .unique_by(|&replica| placement.location_of(replica));
-    let factors: Vec<f64> = locations.map(|replica| price.factor_of(replica)).collect();
+        .unique_by(|&replica| placement.enclosing_location(replica));
+    let factors: Vec<f64> = locations
+        .map(|replica| price.replica_factor(replica))
+        .collect();
     factors.iter().sum::<f64>() / factors.len() as f64
 }
 
 /// The mean factor of the reads that were sent to the replicas. Each has that of the replica
 /// nearest to its location.
-fn factor_of_origin_requests(namespace: &Namespace, price: &Price, tally: &NamespaceTally) -> f64 {
+fn origin_price_factor(namespace: &Namespace, price: &Price, counters: &NamespaceCounters) -> f64 {
     let mut requests = 0.0;
-    let mut weighted = 0.0;
-    for (location, nearest) in tally
+    let mut weighted_sum = 0.0;
+    for (location, nearest) in counters
         .locations
         .iter()
         .zip(namespace.placement.nearest.iter())
@@ -261,14 +268,14 @@ fn factor_of_origin_requests(namespace: &Namespace, price: &Price, tally: &Names
             && let Some(&replica) = nearest.first()
         {
             requests += location.origin_requests as f64;
-            weighted += location.origin_requests as f64 * price.factor_of(replica);
+            weighted_sum += location.origin_requests as f64 * price.replica_factor(replica);
         }
     }
 
     if requests > 0.0 {
-        weighted / requests
+        weighted_sum / requests
     } else {
-        mean_factor(namespace, price)
+        mean_price_factor(namespace, price)
     }
 }
 
@@ -277,47 +284,52 @@ fn billed_quantity(
     item: CostItem,
     case: &Case,
     namespace: &Namespace,
-    tally: &NamespaceTally,
+    counters: &NamespaceCounters,
 ) -> u128 {
-    let all = &tally.all;
-    let further = tally.further_units;
-    let answered = |op| u128::from(all.op(op).latency.count());
+    let all = &counters.all;
+    let extra_units = counters.further_units;
+    let successes = |op| u128::from(all.op(op).latency.count());
 
     match item {
         // Nobody bills a read that does not leave the application.
         CostItem::Reads if namespace.local.is_some() => {
-            u128::from(tally.local_fetches) + tally.polls
+            u128::from(counters.local_fetches) + counters.polls
         }
         CostItem::Reads => {
-            let of_clients =
+            let client_reads =
                 all.op(OpKind::Read).checked.reads + all.op(OpKind::Update).checked.reads;
-            u128::from(of_clients) + tally.polls
+            u128::from(client_reads) + counters.polls
         }
         // Changes from another namespace; deletes are billed like writes.
         CostItem::Writes if namespace.change_stream.is_some() => {
-            u128::from(tally.commits) + further.writes
+            u128::from(counters.commits) + extra_units.writes
         }
-        CostItem::Writes => answered(OpKind::Write) + answered(OpKind::Update) + further.writes,
-        CostItem::Deletes => answered(OpKind::Delete) + further.deletes,
-        CostItem::OriginRequests => u128::from(all.origin_requests) + further.origin_requests,
+        CostItem::Writes => {
+            successes(OpKind::Write) + successes(OpKind::Update) + extra_units.writes
+        }
+        CostItem::Deletes => successes(OpKind::Delete) + extra_units.deletes,
+        CostItem::OriginRequests => u128::from(all.origin_requests) + extra_units.origin_requests,
         CostItem::OriginBytes => all.origin_bytes,
-        CostItem::Egress => tally.answered_bytes,
-        CostItem::Transfer => tally.written_bytes * other_regions(case, namespace),
-        CostItem::Storage => tally.stored_bytes,
+        CostItem::Egress => counters.answered_bytes,
+        CostItem::Transfer => counters.written_bytes * remote_region_count(case, namespace),
+        CostItem::Storage => counters.stored_bytes,
         CostItem::Machines | CostItem::Base => 1,
     }
 }
 
 /// To how many regions a written value is sent, besides the first one that stores it.
-fn other_regions(case: &Case, namespace: &Namespace) -> u128 {
+fn remote_region_count(case: &Case, namespace: &Namespace) -> u128 {
     let mut regions: Vec<&Location> = Vec::new();
     for replica in namespace
         .placement
         .replicas()
-        .filter(|&it| !namespace.policy.is_arbiter(it))
+        .filter(|&replica| !namespace.policy.is_arbiter(replica))
     {
-        let location = &case.locations[namespace.placement.location_of(replica)];
-        if !regions.iter().any(|known| is_same_region(known, location)) {
+        let location = &case.locations[namespace.placement.enclosing_location(replica)];
+        if !regions
+            .iter()
+            .any(|region| is_same_region(region, location))
+        {
             regions.push(location);
         }
     }

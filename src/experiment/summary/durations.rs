@@ -7,8 +7,8 @@ use std::iter::zip;
 
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, WRITE_KINDS};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::LocationTally;
-use edgelag_stats::{Estimate, Histogram, SampledEstimate, weighted_quantiles};
+use edgelag_sim::counters::LocationCounters;
+use edgelag_stats::{Histogram, IntervalEstimate, TrialEstimate, weighted_quantiles};
 
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
@@ -16,31 +16,35 @@ use crate::trials::per_trial;
 /// An estimated percentile.
 pub(super) struct Percentile {
     pub(super) stat: Stat,
-    pub(super) nanos: SampledEstimate,
+    pub(super) nanos: TrialEstimate,
 }
 
 /// Adds all statistics of the latency of an operation.
-pub(super) fn add_latency(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
-    let latencies = per_trial(tallies, |tally| &tally.op(op).latency);
+pub(super) fn add_latency(table: &mut ScopeTable, op: OpKind, counters: &[&LocationCounters]) {
+    let latencies = per_trial(counters, |trial| &trial.op(op).latency);
     add_distribution(table, OpLabel::Op(op), MetricName::Latency, &latencies);
 }
 
 /// Adds the latency of writes, updates and deletes together, if more than one kind was answered.
-pub(super) fn add_latency_of_all_writes<T>(
+pub(super) fn add_combined_write_latency<T>(
     table: &mut ScopeTable,
     trials: &[&T],
-    latency_of: impl Fn(&T, OpKind) -> &Histogram,
+    latency_for: impl Fn(&T, OpKind) -> &Histogram,
 ) {
-    let is_answered = |&kind: &OpKind| trials.iter().any(|it| latency_of(it, kind).count() > 0);
-    if WRITE_KINDS.into_iter().filter(is_answered).count() < 2 {
+    let has_successes = |&kind: &OpKind| {
+        trials
+            .iter()
+            .any(|trial| latency_for(trial, kind).count() > 0)
+    };
+    if WRITE_KINDS.into_iter().filter(has_successes).count() < 2 {
         return;
     }
 
     let merged = per_trial(trials, |trial| {
         let [first, others @ ..] = WRITE_KINDS;
-        let mut latency = latency_of(trial, first).clone();
+        let mut latency = latency_for(trial, first).clone();
         for kind in others {
-            latency.merge(latency_of(trial, kind));
+            latency.merge(latency_for(trial, kind));
         }
         latency
     });
@@ -85,13 +89,7 @@ pub(super) fn add_percentiles(
     metric: MetricName,
     trials: &[&Histogram],
 ) {
-    add_weighted_percentiles(
-        table,
-        op,
-        metric,
-        trials,
-        table.weight_of_values(op, metric),
-    );
+    add_weighted_percentiles(table, op, metric, trials, table.metric_weight(op, metric));
 }
 
 /// Adds the percentiles of values that are not those of operations, with their typical `weight`.
@@ -127,7 +125,7 @@ pub(super) fn add_maximum(
 
     let count = trials.iter().map(|trial| trial.count()).sum();
     let estimate =
-        Estimate::without_interval(longest as f64 / NANOS_PER_SECOND, trials.len(), count);
+        IntervalEstimate::without_interval(longest as f64 / NANOS_PER_SECOND, trials.len(), count);
     table.add_observed(
         MetricKey {
             op,
@@ -150,7 +148,7 @@ pub(super) fn percentiles(
     let mut quantiles = Vec::new();
     for stat in Stat::ALL {
         if let Some(quantile) = stat.quantile()
-            && table.stats_of(metric).contains(&stat)
+            && table.stats_for(metric).contains(&stat)
         {
             stats.push(stat);
             quantiles.push(quantile);

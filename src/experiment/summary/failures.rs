@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use edgelag_base::Failure;
 use edgelag_model::case::{Case, MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, NamespaceTally, OpTally};
+use edgelag_sim::counters::{LocationCounters, NamespaceCounters, OpCounters};
 
 use super::scope_table::ScopeTable;
 use crate::trials::{CaseTrials, per_trial};
@@ -26,23 +26,23 @@ pub(super) struct NamespaceFailures {
     /// Whether each kind of failure is reported, in the order of [`Failure::ALL`].
     pub(super) kinds: [bool; Failure::ALL.len()],
     /// Whether any operation was retried.
-    is_retried: bool,
+    has_retries: bool,
     /// Whether any read was hedged.
-    is_hedged: bool,
+    has_hedges: bool,
 }
 
 impl FailureMetrics {
     /// The kinds of failures observed in several cases.
-    pub fn new(outcomes: &[CaseTrials]) -> FailureMetrics {
+    pub fn new(cases: &[CaseTrials]) -> FailureMetrics {
         let mut failure_metrics = FailureMetrics::default();
-        for outcome in outcomes {
-            failure_metrics.add(outcome);
+        for trials in cases {
+            failure_metrics.add(trials);
         }
         failure_metrics
     }
 
     /// All kinds of failures, whether observed or not.
-    pub(super) fn all_of(case: &Case) -> FailureMetrics {
+    pub(super) fn all_enabled(case: &Case) -> FailureMetrics {
         let mut by_namespace = BTreeMap::new();
         for namespace in &case.namespaces {
             by_namespace.insert(namespace.name.clone(), NamespaceFailures::ALL);
@@ -51,20 +51,20 @@ impl FailureMetrics {
     }
 
     /// Adds the failures of a case or of some of its trials.
-    pub fn add(&mut self, outcome: &CaseTrials) {
-        for (index, namespace) in outcome.case.namespaces.iter().enumerate() {
+    pub fn add(&mut self, trials: &CaseTrials) {
+        for (index, namespace) in trials.case.namespaces.iter().enumerate() {
             let failures = self.by_namespace.entry(namespace.name.clone()).or_default();
             failures.may_fail |= namespace.may_fail;
 
-            for tally in outcome.namespace_tallies(index) {
+            for counters in trials.namespace_counters(index) {
                 for op in OpKind::ALL {
-                    failures.add(tally.all.op(op));
+                    failures.add(counters.all.op(op));
                 }
             }
         }
     }
 
-    pub(super) fn of_namespace(&self, name: &str) -> NamespaceFailures {
+    pub(super) fn for_namespace(&self, name: &str) -> NamespaceFailures {
         self.by_namespace.get(name).copied().unwrap_or_default()
     }
 }
@@ -73,16 +73,16 @@ impl NamespaceFailures {
     const ALL: NamespaceFailures = NamespaceFailures {
         may_fail: true,
         kinds: [true; Failure::ALL.len()],
-        is_retried: true,
-        is_hedged: true,
+        has_retries: true,
+        has_hedges: true,
     };
 
-    fn add(&mut self, tally: &OpTally) {
-        self.is_retried |= tally.retries > 0;
-        self.is_hedged |= tally.hedges > 0;
+    fn add(&mut self, counters: &OpCounters) {
+        self.has_retries |= counters.retries > 0;
+        self.has_hedges |= counters.hedges > 0;
 
         for failure in Failure::ALL {
-            if tally.failed[failure as usize] > 0 {
+            if counters.failed[failure as usize] > 0 {
                 self.kinds[failure as usize] = true;
                 self.may_fail = true;
             }
@@ -91,58 +91,58 @@ impl NamespaceFailures {
 }
 
 /// Adds the successful operations per second, which is 0 if all that started failed.
-pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
-    if tallies.iter().all(|tally| tally.op(op).started() == 0) {
+pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, counters: &[&LocationCounters]) {
+    if counters.iter().all(|trial| trial.op(op).started() == 0) {
         return;
     }
 
-    let answered = per_trial(tallies, |tally| tally.op(op).latency.count());
-    table.add_per_second(MetricKey::rate(op, MetricName::Throughput), &answered);
+    let successes = per_trial(counters, |trial| trial.op(op).latency.count());
+    table.add_per_second(MetricKey::rate(op, MetricName::Throughput), &successes);
 }
 
 /// Adds hedges, the error rate, retries and the failures by reason, as far as they are `reported`.
 pub(super) fn add_failures(
     table: &mut ScopeTable,
     op: OpKind,
-    tallies: &[&LocationTally],
-    reported: NamespaceFailures,
+    counters: &[&LocationCounters],
+    flags: NamespaceFailures,
 ) {
-    let trials = per_trial(tallies, |tally| tally.op(op));
+    let trials = per_trial(counters, |trial| trial.op(op));
     if trials.iter().all(|trial| trial.started() == 0) {
         return;
     }
 
-    if reported.is_hedged {
+    if flags.has_hedges {
         let hedges = per_trial(&trials, |trial| (trial.hedges, trial.started()));
         table.add_per_operation(MetricKey::mean(op, MetricName::Hedges), &hedges);
     }
-    if !reported.may_fail {
+    if !flags.may_fail {
         return;
     }
 
     let errors = per_trial(&trials, |trial| {
         (trial.failed.iter().sum(), trial.started())
     });
-    table.add_share(MetricKey::rate(op, MetricName::ErrorRate), &errors);
+    table.add_fraction(MetricKey::rate(op, MetricName::ErrorRate), &errors);
 
-    if reported.is_retried {
+    if flags.has_retries {
         let retries = per_trial(&trials, |trial| (trial.retries, trial.started()));
         table.add_per_operation(MetricKey::mean(op, MetricName::Retries), &retries);
     }
 
     for failure in Failure::ALL {
         let index = failure as usize;
-        if reported.kinds[index] {
+        if flags.kinds[index] {
             let failed = per_trial(&trials, |trial| (trial.failed[index], trial.started()));
-            table.add_share(MetricKey::errors_by(op, failure), &failed);
+            table.add_fraction(MetricKey::errors_by(op, failure), &failed);
         }
     }
 }
 
 /// Adds the share of committed writes that faults destroyed.
-pub(super) fn add_lost_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let lost = per_trial(tallies, |tally| (tally.lost_writes, tally.commits));
-    table.add_share(
+pub(super) fn add_lost_writes(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
+    let lost = per_trial(counters, |trial| (trial.lost_writes, trial.commits));
+    table.add_fraction(
         MetricKey::rate(OpKind::Write, MetricName::LostWrites),
         &lost,
     );

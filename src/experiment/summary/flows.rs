@@ -2,24 +2,24 @@
 //! they repeat a step.
 
 use edgelag_model::case::{Flow, FlowFailure, MetricKey, MetricName, OpLabel, Stat};
-use edgelag_sim::counters::{FlowOutcomes, FlowTally, WeightSums};
-use edgelag_stats::Estimate;
+use edgelag_sim::counters::{FlowCounters, FlowOutcomes, WeightSums};
+use edgelag_stats::IntervalEstimate;
 
 use super::durations;
-use super::row::Row;
+use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
 use crate::incidents::phases::PhaseTrials;
 use crate::scope::Scope;
 use crate::trials::{EffectiveSample, changes_per_trial, per_trial};
 
 /// The rows of all flows over all locations.
-pub(super) fn overall_rows(period: &PhaseTrials) -> Vec<Row> {
+pub(super) fn overall_rows(period: &PhaseTrials) -> Vec<SummaryRow> {
     let flows = FlowTrials::all(period);
     flows.flat_map(|flow| flow.overall_rows()).collect()
 }
 
 /// The rows of all flows at each location where they begin.
-pub(super) fn location_rows(period: &PhaseTrials) -> Vec<Row> {
+pub(super) fn location_rows(period: &PhaseTrials) -> Vec<SummaryRow> {
     let flows = FlowTrials::all(period);
     flows.flat_map(|flow| flow.location_rows()).collect()
 }
@@ -28,7 +28,7 @@ pub(super) fn location_rows(period: &PhaseTrials) -> Vec<Row> {
 struct FlowTrials<'a> {
     period: &'a PhaseTrials<'a>,
     flow: &'a Flow,
-    tallies: Vec<&'a FlowTally>,
+    counters: Vec<&'a FlowCounters>,
     /// See [`changes_per_trial`].
     changes: Option<Vec<u64>>,
     /// The causes that are possible. A share of 0 for any other would say nothing about the system.
@@ -38,13 +38,13 @@ struct FlowTrials<'a> {
 
 impl<'a> FlowTrials<'a> {
     fn all(period: &'a PhaseTrials<'a>) -> impl Iterator<Item = FlowTrials<'a>> {
-        let flows = period.whole.case.indexed_flows();
+        let flows = period.full_trials.case.indexed_flows();
         flows.map(move |(index, flow)| {
-            let tallies = per_trial(&period.trials().trials, |trial| &trial.flows[index].total);
-            let weight = WeightSums::typical(tallies.iter().map(|tally| tally.weights));
+            let counters = per_trial(&period.trials().trials, |trial| &trial.flows[index].total);
+            let weight = WeightSums::typical(counters.iter().map(|trial| trial.weights));
 
-            let mut trials = FlowTrials::new(period, flow, tallies);
-            if period.whole.case.oversamples(index) {
+            let mut trials = FlowTrials::new(period, flow, counters);
+            if period.full_trials.case.oversamples(index) {
                 trials.sample = trials.sample.oversampled(flow, weight);
             }
             trials
@@ -54,27 +54,27 @@ impl<'a> FlowTrials<'a> {
     fn new(
         period: &'a PhaseTrials<'a>,
         flow: &'a Flow,
-        tallies: Vec<&'a FlowTally>,
+        counters: Vec<&'a FlowCounters>,
     ) -> FlowTrials<'a> {
-        let outcome = period.whole;
-        let outcomes = per_trial(&tallies, |tally| tally.outcomes());
+        let trials = period.full_trials;
+        let outcomes = per_trial(&counters, |trial| trial.outcomes());
         let mut causes = FlowFailure::ALL.to_vec();
         causes.retain(|&cause| {
             let has_occurred = outcomes
                 .iter()
                 .any(|trial| trial.failed[cause as usize] > 0);
-            has_occurred || outcome.case.can_fail(flow, cause)
+            has_occurred || trials.case.can_fail(flow, cause)
         });
 
-        let changes = changes_per_trial(outcome, flow);
-        let all_changes = changes.as_ref().map(|counts| counts.iter().sum());
+        let changes = changes_per_trial(trials, flow);
+        let total_changes = changes.as_ref().map(|counts| counts.iter().sum());
         FlowTrials {
             period,
             flow,
-            tallies,
+            counters,
             changes,
             causes,
-            sample: period.narrow(EffectiveSample::for_flow(outcome, flow, all_changes)),
+            sample: period.scale_sample(EffectiveSample::for_flow(trials, flow, total_changes)),
         }
     }
 
@@ -82,21 +82,23 @@ impl<'a> FlowTrials<'a> {
         self.period.scope(Scope::for_flow(&self.flow.name))
     }
 
-    fn overall_rows(&self) -> Vec<Row> {
+    fn overall_rows(&self) -> Vec<SummaryRow> {
         let mut table = ScopeTable::new(self.period.trials(), self.scope(), self.sample);
 
-        let outcomes = per_trial(&self.tallies, |tally| tally.outcomes());
-        self.add_failed(&mut table, &outcomes);
+        let outcomes = per_trial(&self.counters, |trial| trial.outcomes());
+        self.add_failure_rates(&mut table, &outcomes);
 
-        let times = per_trial(&self.tallies, |tally| &tally.time);
+        let times = per_trial(&self.counters, |trial| &trial.time);
         durations::add_distribution(&mut table, OpLabel::All, MetricName::FlowTime, &times);
 
         if self.flow.has_retries() {
-            add_retries(&mut table, &self.tallies);
+            add_retries(&mut table, &self.counters);
         }
         if self.flow.has_fallback() {
-            let counts = per_trial(&self.tallies, |it| (it.fallbacks, it.outcomes().count()));
-            table.add_share(
+            let counts = per_trial(&self.counters, |trial| {
+                (trial.fallbacks, trial.outcomes().count())
+            });
+            table.add_fraction(
                 MetricKey::for_all_ops(MetricName::FlowFallbacks, Stat::Rate),
                 &counts,
             );
@@ -107,8 +109,8 @@ impl<'a> FlowTrials<'a> {
         table.into_rows()
     }
 
-    fn location_rows(&self) -> Vec<Row> {
-        let case = self.period.whole.case;
+    fn location_rows(&self) -> Vec<SummaryRow> {
+        let case = self.period.full_trials.case;
 
         let mut rows = Vec::new();
         for (position, location) in case.locations.iter().enumerate() {
@@ -117,48 +119,48 @@ impl<'a> FlowTrials<'a> {
                 self.scope().at(&location.name),
                 self.sample,
             );
-            let outcomes = per_trial(&self.tallies, |tally| tally.locations[position]);
-            self.add_failed(&mut table, &outcomes);
+            let outcomes = per_trial(&self.counters, |trial| trial.locations[position]);
+            self.add_failure_rates(&mut table, &outcomes);
             rows.extend(table.into_rows());
         }
         rows
     }
 
     /// Adds the share of failed flows, and its parts by cause; nothing if no flow can fail.
-    fn add_failed(&self, table: &mut ScopeTable, trials: &[FlowOutcomes]) {
+    fn add_failure_rates(&self, table: &mut ScopeTable, trials: &[FlowOutcomes]) {
         if self.causes.is_empty() {
             return;
         }
 
-        let failed = per_trial(trials, |trial| (trial.all_failed(), trial.count()));
-        table.add_share(MetricKey::FLOW_FAILURES, &failed);
+        let failed = per_trial(trials, |trial| (trial.total_failed(), trial.count()));
+        table.add_fraction(MetricKey::FLOW_FAILURES, &failed);
 
         for &cause in &self.causes {
             let failed = per_trial(trials, |trial| {
                 (trial.failed[cause as usize], trial.count())
             });
-            table.add_share(MetricKey::flow_failures_by(cause), &failed);
+            table.add_fraction(MetricKey::flow_failures_by(cause), &failed);
         }
     }
 }
 
 /// Adds how often successful flows repeated a step: the mean, and the most.
-fn add_retries(table: &mut ScopeTable, tallies: &[&FlowTally]) {
-    let counts: Vec<(u64, u64)> = per_trial(tallies, |tally| {
-        let by_number = tally.retries.iter().zip(0u64..);
-        let retries = by_number.map(|(flows, retries)| flows * retries).sum();
-        (retries, tally.retries.iter().sum())
+fn add_retries(table: &mut ScopeTable, counters: &[&FlowCounters]) {
+    let counts: Vec<(u64, u64)> = per_trial(counters, |trial| {
+        let histogram = trial.retries.iter().zip(0u64..);
+        let retries = histogram.map(|(flows, retries)| flows * retries).sum();
+        (retries, trial.retries.iter().sum())
     });
     table.add_per_operation(MetricKey::FLOW_RETRIES, &counts);
 
-    let most = tallies
+    let trial_maxima = counters
         .iter()
-        .filter_map(|tally| tally.retries.len().checked_sub(1));
-    if let Some(most) = most.max() {
+        .filter_map(|trial| trial.retries.len().checked_sub(1));
+    if let Some(max_retries) = trial_maxima.max() {
         let flows = counts.iter().map(|&(_, flows)| flows).sum();
         table.add_observed(
             MetricKey::FLOW_RETRIES.with_stat(Stat::Max),
-            Estimate::without_interval(most as f64, tallies.len(), flows),
+            IntervalEstimate::without_interval(max_retries as f64, counters.len(), flows),
         );
     }
 }

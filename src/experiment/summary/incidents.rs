@@ -7,19 +7,19 @@
 use indexmap::IndexMap;
 
 use edgelag_base::{Duration, NamespaceIx};
-use edgelag_model::case::{MetricKey, MetricName, OpLabel, Phase, Stage, Timing};
+use edgelag_model::case::{IncidentTiming, MetricKey, MetricName, OpLabel, Phase, Stage};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::HealthSeries;
-use edgelag_stats::{SampledEstimate, sampled_ratio};
+use edgelag_stats::{TrialEstimate, estimate_ratio};
 
-use super::row::{Row, RowKey};
+use super::row::{RowKey, SummaryRow};
 use crate::incidents::downtime::{Outage, outages};
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
 /// Returns the rows of all namespaces, and the outages behind them.
-pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<Row>, Vec<Outage>) {
+pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<SummaryRow>, Vec<Outage>) {
     let (mut rows, mut all_outages) = (Vec::new(), Vec::new());
     if !phases.has_incidents() {
         return (rows, all_outages);
@@ -30,7 +30,7 @@ pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<Row>, Vec<Outag
         .case
         .incidents()
         .iter()
-        .any(|incident| matches!(incident.timing, Timing::Random));
+        .any(|incident| matches!(incident.timing, IncidentTiming::Random));
     for index in trials.case.namespace_indices() {
         let namespace = NamespaceIncidents::new(trials, phases, index);
         let mut worst = IndexMap::new();
@@ -68,26 +68,26 @@ pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<Row>, Vec<Outag
 }
 
 /// Keeps the higher value, with an upper bound that covers both.
-fn keep_worst(worst: &mut IndexMap<RowKey, Row>, row: &Row, phase: Option<Phase>) {
+fn keep_worst(worst: &mut IndexMap<RowKey, SummaryRow>, row: &SummaryRow, phase: Option<Phase>) {
     let mut other = row.clone();
     other.key.scope = other.key.scope.with_phase(phase);
-    let kept = worst
+    let entry = worst
         .entry(other.key.clone())
         .or_insert_with(|| other.clone());
-    if other.estimate.value > kept.estimate.value {
-        std::mem::swap(kept, &mut other);
+    if other.estimate.value > entry.estimate.value {
+        std::mem::swap(entry, &mut other);
     }
 
     if let (Some((_, high)), Some((_, other_high))) =
-        (&mut kept.estimate.interval, other.estimate.interval)
+        (&mut entry.estimate.interval, other.estimate.interval)
         && other_high > *high
     {
         *high = other_high;
         // The deviations no longer describe the interval.
-        kept.variation.deviations.clear();
+        entry.variation.deviations.clear();
     }
-    if other.estimate.is_lower_bound() && kept.estimate.value.is_finite() {
-        kept.estimate = kept.estimate.into_lower_bound();
+    if other.estimate.is_lower_bound() && entry.estimate.value.is_finite() {
+        entry.estimate = entry.estimate.into_lower_bound();
     }
 }
 
@@ -103,27 +103,27 @@ struct NamespaceIncidents<'a> {
 
 impl<'a> NamespaceIncidents<'a> {
     fn new(trials: &'a CaseTrials<'a>, phases: &'a Phases, index: NamespaceIx) -> Self {
-        let tallies = trials.namespace_tallies(index.index());
+        let counters = trials.namespace_counters(index.index());
         NamespaceIncidents {
             trials,
             phases,
             index,
-            health: tallies
+            health: counters
                 .iter()
-                .filter_map(|tally| tally.health.as_deref())
+                .filter_map(|trial| trial.health.as_deref())
                 .collect(),
             sample: EffectiveSample::new(trials, index.index()).in_stage(Stage::During),
             outages: [OpKind::Read, OpKind::Write].map(|op| outages(trials, phases, index, op)),
         }
     }
 
-    fn episode_rows(&self, position: usize) -> Vec<Row> {
+    fn episode_rows(&self, position: usize) -> Vec<SummaryRow> {
         let case = self.trials.case;
         let namespace = &case.namespaces[self.index];
         let episode = &self.phases.grid.episodes()[position];
         let recovery = &self.phases.aftermaths[position].recoveries[self.index];
         let scope = Scope::for_namespace(&namespace.name);
-        let row = |key, sampled| Row::new(&case.label, scope.clone(), key, sampled);
+        let row = |key, estimate| SummaryRow::new(&case.label, scope.clone(), key, estimate);
 
         let mut rows = Vec::new();
         let mut recovery_time = recovery.time;
@@ -136,14 +136,14 @@ impl<'a> NamespaceIncidents<'a> {
             let key = MetricKey::DOWNTIME.with_op(op);
             rows.push(row(
                 key,
-                SampledEstimate::without_variation(outage.worst.seconds),
+                TrialEstimate::without_variation(outage.worst.seconds),
             ));
             for (at, downtime) in &outage.locations {
-                rows.push(Row::new(
+                rows.push(SummaryRow::new(
                     &case.label,
                     scope.clone().at(&case.locations[*at].name),
                     key,
-                    SampledEstimate::without_variation(downtime.seconds),
+                    TrialEstimate::without_variation(downtime.seconds),
                 ));
             }
 
@@ -168,13 +168,13 @@ impl<'a> NamespaceIncidents<'a> {
         if episode.active.end < episode.calm_until && !rows.is_empty() {
             rows.push(row(
                 MetricKey::RECOVERY,
-                SampledEstimate::without_variation(recovery_time),
+                TrialEstimate::without_variation(recovery_time),
             ));
         }
         rows
     }
 
-    fn failed_requests(&self, outage: &Outage) -> Option<SampledEstimate> {
+    fn failed_requests(&self, outage: &Outage) -> Option<TrialEstimate> {
         let episode = &self.phases.grid.episodes()[outage.last_episode];
         let recovery = &self.phases.aftermaths[outage.last_episode].recoveries[self.index];
         let errors_end = recovery.errors_end;
@@ -202,14 +202,14 @@ impl<'a> NamespaceIncidents<'a> {
             || (errors_end.is_none() && end >= self.trials.case.duration);
         mean_count(
             &counts,
-            self.sample.of_op(OpLabel::Op(op)).weight(),
+            self.sample.for_op(OpLabel::Op(op)).weight(),
             is_ongoing,
         )
     }
 
     /// Counts the writes that an episode loses, which mostly committed since the previous one.
-    fn lost_writes(&self, position: usize) -> Option<SampledEstimate> {
-        const PAUSE: Duration = Duration::from_secs(1);
+    fn lost_writes(&self, position: usize) -> Option<TrialEstimate> {
+        const QUIET_PERIOD: Duration = Duration::from_secs(1);
 
         let case = self.trials.case;
         let grid = &self.phases.grid;
@@ -236,7 +236,7 @@ impl<'a> NamespaceIncidents<'a> {
             .filter(|earlier| !earlier.ongoing.iter().any(is_fault))
             .map(|earlier| earlier.active.end);
         let start = earlier_ends
-            .find(|&time| !has_losses(time..time + PAUSE))
+            .find(|&time| !has_losses(time..time + QUIET_PERIOD))
             .unwrap_or(case.warmup);
 
         // A split brain keeps losing writes through later episodes.
@@ -244,32 +244,35 @@ impl<'a> NamespaceIncidents<'a> {
             .iter()
             .map(|later| later.active.end);
         let end = later_ends
-            .find(|&time| !has_losses(time..time + PAUSE))
+            .find(|&time| !has_losses(time..time + QUIET_PERIOD))
             .unwrap_or(case.duration);
 
         // If the trial's first or last writes are gone, a longer trial would have lost more.
         let episode = &episodes[position];
         let lead_time = episodes[0].active.start.since(case.warmup);
-        let ending = case
+        let final_window = case
             .duration
             .since(episode.active.end)
             .half()
             .half()
-            .max(PAUSE);
-        let is_cut_off = has_losses(case.warmup..case.warmup + lead_time.half().half())
+            .max(QUIET_PERIOD);
+        let is_censored = has_losses(case.warmup..case.warmup + lead_time.half().half())
             || (end == case.duration
-                && has_losses(grid.bin_times(grid.bin_at(end.earlier_by(ending))).start..end));
+                && has_losses(
+                    grid.bin_times(grid.bin_at(end.earlier_by(final_window)))
+                        .start..end,
+                ));
 
         let mut lost = mean_count(
             &lost_in(start..end),
-            self.sample.of_op(OpLabel::WRITE).writes_per_burst(),
-            is_cut_off,
+            self.sample.for_op(OpLabel::WRITE).writes_per_burst(),
+            is_censored,
         )?;
         lost.estimate.n = self
             .trials
-            .namespace_tallies(self.index.index())
+            .namespace_counters(self.index.index())
             .iter()
-            .map(|tally| tally.commits)
+            .map(|counters| counters.commits)
             .sum();
         Some(lost)
     }
@@ -277,8 +280,8 @@ impl<'a> NamespaceIncidents<'a> {
 
 /// Estimates a count per incident. If no trial saw any, the upper bound allows for rare events that
 /// each add `event_size`.
-fn mean_count(counts: &[u64], event_size: f64, is_lower_bound: bool) -> Option<SampledEstimate> {
-    let mut mean = sampled_ratio(&per_trial(counts, |&count| (count as f64, 1)))?;
+fn mean_count(counts: &[u64], event_size: f64, is_lower_bound: bool) -> Option<TrialEstimate> {
+    let mut mean = estimate_ratio(&per_trial(counts, |&count| (count as f64, 1)))?;
     if mean.estimate.value == 0.0 {
         return Some(mean.with_event_weight(event_size / counts.len() as f64));
     }

@@ -35,7 +35,7 @@ use crate::trials::CaseTrials;
 pub use case_summary::{CaseSummary, TrialRows};
 pub use failures::FailureMetrics;
 pub use overload::Overload;
-pub use row::{Row, RowKey};
+pub use row::{RowKey, SummaryRow};
 pub use servers::ServerTimeline;
 
 /// The estimates of all cases that have trials.
@@ -46,25 +46,25 @@ pub struct Summary {
 }
 
 /// The estimates of all outcomes.
-pub fn summarize(outcomes: &[CaseTrials]) -> Summary {
-    let failure_metrics = FailureMetrics::new(outcomes);
+pub fn summarize(cases: &[CaseTrials]) -> Summary {
+    let failure_metrics = FailureMetrics::new(cases);
 
     let mut summary = Summary::default();
-    for outcome in outcomes {
-        summary.push(CaseSummary::new(outcome, &failure_metrics));
+    for trials in cases {
+        summary.push(CaseSummary::new(trials, &failure_metrics));
     }
     summary
 }
 
 /// Only the estimates over all locations, which is fast enough to repeat while a run is in
 /// progress. Outcomes without trials are skipped.
-pub fn summarize_overall(outcomes: &[CaseTrials]) -> Summary {
-    let failure_metrics = FailureMetrics::new(outcomes);
+pub fn summarize_overall(cases: &[CaseTrials]) -> Summary {
+    let failure_metrics = FailureMetrics::new(cases);
 
     let mut summary = Summary::default();
-    for outcome in outcomes {
-        if !outcome.trials.is_empty() {
-            summary.push(CaseSummary::without_locations(outcome, &failure_metrics));
+    for trials in cases {
+        if !trials.trials.is_empty() {
+            summary.push(CaseSummary::without_locations(trials, &failure_metrics));
         }
     }
     summary
@@ -83,32 +83,32 @@ impl Summary {
     }
 
     /// One estimate of the case with this label, in constant time.
-    pub fn get(&self, label: &str, scope: &Scope, measure: MetricKey) -> Option<&Row> {
-        self.case(label)?.get(scope, measure)
+    pub fn get(&self, label: &str, scope: &Scope, key: MetricKey) -> Option<&SummaryRow> {
+        self.case(label)?.get(scope, key)
     }
 
     /// All estimates including those of phases, in the order of `summary.csv`.
-    pub fn reported_rows(&self) -> impl Iterator<Item = &Row> {
+    pub fn reported_rows(&self) -> impl Iterator<Item = &SummaryRow> {
         self.cases.iter().flat_map(CaseSummary::reported_rows)
     }
 
     /// All estimates of the whole run. Use it to list them, not to search.
-    pub fn rows(&self) -> impl Iterator<Item = &Row> {
+    pub fn rows(&self) -> impl Iterator<Item = &SummaryRow> {
         self.cases.iter().flat_map(CaseSummary::rows)
     }
 
-    /// [`CaseSummary::of_metric`] of each case.
-    pub fn of_metric(&self, metric: MetricName) -> impl Iterator<Item = &Row> {
+    /// [`CaseSummary::metric_rows`] of each case.
+    pub fn metric_rows(&self, metric: MetricName) -> impl Iterator<Item = &SummaryRow> {
         self.cases
             .iter()
-            .flat_map(move |case| case.of_metric(metric))
+            .flat_map(move |case| case.metric_rows(metric))
     }
 
     /// Adds the values of each trial alone to the case of `outcome`, if the summary has that case.
     /// `failure_metrics` must be those of the estimates.
-    pub fn add_trials(&mut self, outcome: &CaseTrials, failure_metrics: &FailureMetrics) {
-        if let Some(&position) = self.position_by_label.get(&outcome.case.label) {
-            self.cases[position].add_trials(outcome, failure_metrics);
+    pub fn add_trials(&mut self, trials: &CaseTrials, failure_metrics: &FailureMetrics) {
+        if let Some(&position) = self.position_by_label.get(&trials.case.label) {
+            self.cases[position].add_trials(trials, failure_metrics);
         }
     }
 
@@ -118,8 +118,8 @@ impl Summary {
         self.cases.push(case);
     }
 
-    pub(crate) fn append(&mut self, more: Summary) {
-        for case in more.cases {
+    pub(crate) fn append(&mut self, other: Summary) {
+        for case in other.cases {
             self.push(case);
         }
     }

@@ -3,7 +3,7 @@
 //! A temporary overload is left to the thresholds.
 
 use edgelag_base::{LocationIx, StationIx};
-use edgelag_model::case::{MetricKey, MetricName, Phase, Reach, Resource, Stage};
+use edgelag_model::case::{MetricKey, MetricName, Phase, QueueImpact, Resource, Stage};
 use edgelag_plan::offered_load::{FULL_LOAD, estimate_loads};
 
 use super::utilization::LoadSeries;
@@ -33,9 +33,9 @@ pub struct Overload {
 impl Overload {
     /// Returns true if the metric would only show how far the queue grew before the trial ended.
     pub(crate) fn invalidates(&self, key: MetricKey) -> bool {
-        let follows_from_demand =
+        let depends_only_on_demand =
             self.demand.is_some() && matches!(key.name, MetricName::Utilization | MetricName::Cost);
-        self.has_unbounded_queue && !self.follows_incident && !follows_from_demand
+        self.has_unbounded_queue && !self.follows_incident && !depends_only_on_demand
     }
 
     fn unmeasured(resource: String) -> Overload {
@@ -56,8 +56,8 @@ pub(super) fn find_overload(trials: &CaseTrials, phases: &Phases) -> Option<Over
     {
         return Some(Overload::unmeasured(name));
     }
-    if let Some(queue) = trials.unknown_queue() {
-        return (queue.reach == Reach::Overload).then(|| {
+    if let Some(queue) = trials.unmodeled_queue() {
+        return (queue.reach == QueueImpact::Overload).then(|| {
             overloaded_servers(trials, phases)
                 .unwrap_or_else(|| Overload::unmeasured(queue.name.clone()))
         });
@@ -65,7 +65,7 @@ pub(super) fn find_overload(trials: &CaseTrials, phases: &Phases) -> Option<Over
 
     overloaded_servers(trials, phases).or_else(|| {
         let mut locations = (0..trials.case.bandwidths.len()).map(LocationIx::from_position);
-        let at = locations.find(|&at| has_full_link(trials, at))?;
+        let at = locations.find(|&at| is_link_saturated(trials, at))?;
         Some(Overload::unmeasured(
             trials.case.resource_name(Resource::Link(at)),
         ))
@@ -92,12 +92,15 @@ fn overloaded_servers(trials: &CaseTrials, phases: &Phases) -> Option<Overload> 
     let Some(last) = grid.episodes().last() else {
         return busiest_in(grid.bins_in(case.warmup..case.duration).collect(), false);
     };
-    let bins_of = |stage| phases.bins(phases.segments(&Phase::for_all(stage)));
+    let stage_bins = |stage| phases.bins(phases.segments(&Phase::for_all(stage)));
     // Under a daily curve, no part of the day is a steady state by itself.
     if case.has_daily_curve() {
-        return busiest_in([Stage::Before, Stage::After].map(bins_of).concat(), false);
+        return busiest_in(
+            [Stage::Before, Stage::After].map(stage_bins).concat(),
+            false,
+        );
     }
-    busiest_in(bins_of(Stage::Before), false)
+    busiest_in(stage_bins(Stage::Before), false)
         .or_else(|| busiest_in(final_bins(grid, last).collect(), true))
 }
 
@@ -111,7 +114,7 @@ fn excess_demand(
     let series = LoadSeries::new(trials, &phases.grid, station, bins);
     let is_growing = trials.case.stations[station].queue.is_none()
         && (is_growing(&series, trials.case.closed_loops().clients)
-            || is_fully_loaded(trials, station, &series));
+            || is_critically_loaded(trials, station, &series));
     if bins.is_empty() || !(is_growing || series.lower_bound(&series.all()) > 1.0) {
         return None;
     }
@@ -120,14 +123,14 @@ fn excess_demand(
 
 /// Detects an offered load of exactly 100%, at which a queue has no steady state but grows too
 /// slowly for a trial to show it. The offered load is an estimate, so the trials must confirm it.
-fn is_fully_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSeries) -> bool {
+fn is_critically_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSeries) -> bool {
     const MIN_DEMAND: f64 = 0.98;
 
     let case = trials.case;
-    let measured = series.load(&series.all());
+    let measured_load = series.load(&series.all());
     if case.has_incidents()
-        || measured.demand < MIN_DEMAND * measured.length
-        || measured.queued < measured.length
+        || measured_load.demand < MIN_DEMAND * measured_load.length
+        || measured_load.queued < measured_load.length
     {
         return false;
     }
@@ -135,13 +138,13 @@ fn is_fully_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSeries)
     let capacity = case
         .queue_size(Resource::Servers(station))
         .total_concurrency();
-    let offered = estimate_loads(case).stations[station].uncached / capacity;
-    (FULL_LOAD..1.0 / MIN_UTILIZATION).contains(&offered)
+    let offered_load = estimate_loads(case).stations[station].uncached / capacity;
+    (FULL_LOAD..1.0 / MIN_UTILIZATION).contains(&offered_load)
 }
 
 /// Detects a demand so close to capacity that only its queue gives it away. The `waiting_clients`
 /// of closed loops can gather in one queue, but never make it any longer.
-fn is_growing(series: &LoadSeries, waiting_clients: f64) -> bool {
+fn is_growing(series: &LoadSeries, closed_loop_clients: f64) -> bool {
     let end = series.all().end;
     let eighths = |from: usize, to: usize| series.load(&(end * from / 8..end * to / 8));
     let queue_length = |from, to| eighths(from, to).queued / eighths(from, to).length;
@@ -149,13 +152,13 @@ fn is_growing(series: &LoadSeries, waiting_clients: f64) -> bool {
 
     queue_length(6, 8) > MIN_GROWTH * queue_length(4, 6)
         && queue_length(7, 8) >= queue_length(6, 7)
-        && queue_length(4, 8) > waiting_clients
+        && queue_length(4, 8) > closed_loop_clients
         && second_half.busy >= MIN_UTILIZATION * second_half.length
         && whole.demand >= MIN_UTILIZATION * whole.length
 }
 
 /// Returns true if a link was in use all the time. Closed loops can't overload it.
-fn has_full_link(trials: &CaseTrials, at: LocationIx) -> bool {
+fn is_link_saturated(trials: &CaseTrials, at: LocationIx) -> bool {
     let Some(bandwidth) = trials.case.bandwidth(at) else {
         return false;
     };

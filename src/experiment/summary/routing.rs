@@ -3,20 +3,24 @@
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::LocationTally;
+use edgelag_sim::counters::LocationCounters;
 
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
 
 /// Adds both shares, also if they cannot be above 0, so that a fix can be compared with the case
 /// without it.
-pub(super) fn add_routing(table: &mut ScopeTable, index: NamespaceIx, tallies: &[&LocationTally]) {
+pub(super) fn add_routing(
+    table: &mut ScopeTable,
+    index: NamespaceIx,
+    counters: &[&LocationCounters],
+) {
     let case = table.case();
-    let trials = per_trial(tallies, |tally| tally.routing);
+    let trials = per_trial(counters, |trial| trial.routing);
 
     if case.namespaces[index].policy.initial_leader().is_some() {
         let at_primary = per_trial(&trials, |trial| trial.at_primary.as_pair());
-        table.add_share(
+        table.add_fraction(
             MetricKey::rate(OpKind::Read, MetricName::PrimaryReads),
             &at_primary,
         );
@@ -24,7 +28,7 @@ pub(super) fn add_routing(table: &mut ScopeTable, index: NamespaceIx, tallies: &
 
     if case.has_leader_or_tokens(index) {
         let waiting = per_trial(&trials, |trial| (trial.waiting, trial.at_primary.of));
-        table.add_share(
+        table.add_fraction(
             MetricKey::rate(OpKind::Read, MetricName::WaitingReads),
             &waiting,
         );

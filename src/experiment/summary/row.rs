@@ -1,7 +1,7 @@
 //! One estimate of the summary, and what identifies it.
 
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, Unit};
-use edgelag_stats::{Estimate, SampledEstimate, TrialVariation};
+use edgelag_stats::{IntervalEstimate, TrialEstimate, TrialVariation};
 
 use crate::scope::Scope;
 
@@ -12,34 +12,34 @@ pub struct RowKey {
     /// Where it was measured.
     pub(crate) scope: Scope,
     /// What was measured.
-    pub(crate) measure: MetricKey,
+    pub(crate) metric_key: MetricKey,
 }
 
 /// One estimate: a row of `summary.csv`.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Row {
+pub struct SummaryRow {
     /// The label of the case; empty if there is only one.
     pub case: String,
     /// What was measured, and where.
     pub key: RowKey,
-    /// The value with its confidence interval, in [`Row::unit`].
-    pub estimate: Estimate,
+    /// The value with its confidence interval, in [`SummaryRow::unit`].
+    pub estimate: IntervalEstimate,
     /// The deviations of the trials from the value.
     pub variation: TrialVariation,
 }
 
-impl Row {
+impl SummaryRow {
     pub(crate) fn new(
         case: &str,
         scope: Scope,
-        measure: MetricKey,
-        sampled: SampledEstimate,
-    ) -> Row {
-        Row {
+        metric_key: MetricKey,
+        trial_estimate: TrialEstimate,
+    ) -> SummaryRow {
+        SummaryRow {
             case: case.to_owned(),
-            key: RowKey { scope, measure },
-            estimate: sampled.estimate,
-            variation: sampled.variation,
+            key: RowKey { scope, metric_key },
+            estimate: trial_estimate.estimate,
+            variation: trial_estimate.variation,
         }
     }
 
@@ -64,45 +64,45 @@ impl Row {
     }
 
     /// What was measured.
-    pub fn measure(&self) -> MetricKey {
-        self.key.measure
+    pub fn metric_key(&self) -> MetricKey {
+        self.key.metric_key
     }
 
     /// The operation, or the item of a bill.
     pub fn op(&self) -> OpLabel {
-        self.key.measure.op
+        self.key.metric_key.op
     }
 
     /// The metric of its measure.
     pub fn metric(&self) -> MetricName {
-        self.key.measure.name
+        self.key.metric_key.name
     }
 
     /// The statistic of its measure.
     pub fn stat(&self) -> Stat {
-        self.key.measure.stat
+        self.key.metric_key.stat
     }
 
     /// The unit of the value and the interval.
     pub fn unit(&self) -> Unit {
-        self.key.measure.unit()
+        self.key.metric_key.unit()
     }
 
     /// A copy of the estimate with its variation, as the functions of `stats` take it.
-    pub(crate) fn sampled(&self) -> SampledEstimate {
-        SampledEstimate {
+    pub(crate) fn to_trial_estimate(&self) -> TrialEstimate {
+        TrialEstimate {
             estimate: self.estimate,
             variation: self.variation.clone(),
         }
     }
 
     /// Replaces the estimate and its variation.
-    pub(super) fn change(&mut self, change: impl FnOnce(SampledEstimate) -> SampledEstimate) {
-        let changed = change(SampledEstimate {
+    pub(super) fn update_estimate(&mut self, change: impl FnOnce(TrialEstimate) -> TrialEstimate) {
+        let updated = change(TrialEstimate {
             estimate: self.estimate,
             variation: std::mem::take(&mut self.variation),
         });
-        self.estimate = changed.estimate;
-        self.variation = changed.variation;
+        self.estimate = updated.estimate;
+        self.variation = updated.variation;
     }
 }

@@ -3,19 +3,19 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Case, MetricKey, QueueBias, UnknownQueue};
-use edgelag_plan::situations::peak_utilization;
-use edgelag_stats::{Estimate, SampledEstimate};
+use edgelag_model::case::{Case, MetricKey, QueueBias, UnmodeledQueue};
+use edgelag_plan::load_conditions::peak_utilization;
+use edgelag_stats::{IntervalEstimate, TrialEstimate};
 
-use crate::summary::row::Row;
+use crate::summary::row::SummaryRow;
 use crate::trials::CaseTrials;
 
 /// Widens each interval to include what the optimistic trials and the pessimistic trials give on
 /// their own. More trials would otherwise shrink it around a value between the two.
 pub(super) fn cover_model_error(
-    rows: &mut [Row],
+    rows: &mut [SummaryRow],
     trials: &CaseTrials,
-    rows_of: impl Fn(&CaseTrials) -> Vec<Row>,
+    build_rows: impl Fn(&CaseTrials) -> Vec<SummaryRow>,
 ) {
     let mut stations = trials.trials.iter().flat_map(|trial| &trial.stations);
     let may_have_queued = trials.longest_queue_wait() > Duration::ZERO
@@ -30,45 +30,55 @@ pub(super) fn cover_model_error(
         return;
     }
     let [optimistic, pessimistic] = halves.map(|half| {
-        rows_of(&half)
+        build_rows(&half)
             .into_iter()
             .map(|row| (row.key, row.estimate))
             .collect::<FxHashMap<_, _>>()
     });
 
-    for row in rows.iter_mut().filter(|row| !row.measure().is_maximum()) {
-        let Some((one, other)) = optimistic.get(&row.key).zip(pessimistic.get(&row.key)) else {
+    for row in rows.iter_mut().filter(|row| !row.metric_key().is_maximum()) {
+        let Some((best_case, worst_case)) = optimistic.get(&row.key).zip(pessimistic.get(&row.key))
+        else {
             continue;
         };
 
         // A percentile whose whole tail comes from one half has no interval of its own.
-        let hull = one
+        let hull = best_case
             .interval
-            .zip(other.interval)
+            .zip(worst_case.interval)
             .map(|(a, b)| (a.0.min(b.0), a.1.max(b.1)));
         row.estimate.interval = row.estimate.interval.or(hull);
-        row.change(|estimate| estimate.covering(one.value).covering(other.value));
+        row.update_estimate(|estimate| {
+            estimate
+                .covering(best_case.value)
+                .covering(worst_case.value)
+        });
     }
 }
 
 /// Removes the rows that depend on an unknown queue. Utilization remains as a lower bound, because
 /// the offered load reaches the servers however they queue.
-pub(super) fn remove_unknown(rows: &mut Vec<Row>, case: &Case, queue: &UnknownQueue) {
-    rows.retain(|row| row.measure() == MetricKey::UTILIZATION || !queue.affects(row.measure()));
+pub(super) fn remove_unmodeled(rows: &mut Vec<SummaryRow>, case: &Case, queue: &UnmodeledQueue) {
+    rows.retain(|row| {
+        row.metric_key() == MetricKey::UTILIZATION || !queue.affects(row.metric_key())
+    });
 
     // Quotas and links could keep part of that load away.
     if case.resources().len() > case.limited_stations().count() {
-        rows.retain(|row| !queue.affects(row.measure()));
+        rows.retain(|row| !queue.affects(row.metric_key()));
     }
 
-    let offered = peak_utilization(case);
-    for row in rows.iter_mut().filter(|row| queue.affects(row.measure())) {
+    let offered_load = peak_utilization(case);
+    for row in rows
+        .iter_mut()
+        .filter(|row| queue.affects(row.metric_key()))
+    {
         let (low, _) = row.estimate.interval.unwrap_or_default();
-        let bound = Estimate {
-            value: low.min(offered),
+        let bound = IntervalEstimate {
+            value: low.min(offered_load),
             interval: None,
             ..row.estimate
         };
-        row.change(|_| SampledEstimate::without_variation(bound.into_lower_bound()));
+        row.update_estimate(|_| TrialEstimate::without_variation(bound.into_lower_bound()));
     }
 }

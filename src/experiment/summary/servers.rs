@@ -3,11 +3,11 @@
 use edgelag_base::{StationIx, Time};
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, TimeGrid, slice_width};
 use edgelag_model::station::StationSpec;
-use edgelag_sim::counters::StationTally;
-use edgelag_stats::{Estimate, ratio};
+use edgelag_sim::counters::StationCounters;
+use edgelag_stats::{IntervalEstimate, ratio_with_interval};
 
 use super::durations;
-use super::row::Row;
+use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
 use super::utilization::LoadSeries;
 use crate::curves::{TimelineMetric, TimelinePoint};
@@ -25,40 +25,40 @@ pub struct ServerTimeline {
 }
 
 /// The estimates of all stations with limited servers, and of all links.
-pub(super) fn rows(period: &PhaseTrials) -> Vec<Row> {
-    let outcome = period.trials();
-    let case = outcome.case;
+pub(super) fn rows(period: &PhaseTrials) -> Vec<SummaryRow> {
+    let trials = period.trials();
+    let case = trials.case;
 
     let mut rows = Vec::new();
     for (index, _) in case.limited_stations() {
         let station = &case.stations[index];
-        let tallies = outcome.station_tallies(index);
-        let sample = period.narrow(EffectiveSample::from_station(case, &tallies));
+        let counters = trials.station_counters(index);
+        let sample = period.scale_sample(EffectiveSample::for_station(case, &counters));
         let mut table = ScopeTable::new(
-            outcome,
+            trials,
             period.scope(Scope::from_station(case, station)),
             sample,
         );
 
-        let load = LoadSeries::new(period.whole, period.grid, index, &period.bins);
+        let load = LoadSeries::new(period.full_trials, period.grid, index, &period.bins);
         table.add(
             MetricKey::UTILIZATION,
             load.utilization(period.phase.as_ref().map(|phase| phase.stage)),
         );
-        let lengths = queue_lengths(period.whole, period.grid, index, &period.bins);
-        add_queue(&mut table, station, &tallies, &lengths);
+        let lengths = queue_lengths(period.full_trials, period.grid, index, &period.bins);
+        add_queue(&mut table, station, &counters, &lengths);
         rows.extend(table.into_rows());
     }
 
     for at in case.locations_with_egress() {
         let scope = Scope::ALL.at(&case.locations[at].name);
         let mut table = ScopeTable::new(
-            outcome,
+            trials,
             period.scope(scope),
-            EffectiveSample::for_link(outcome),
+            EffectiveSample::for_link(trials),
         );
 
-        let egress = per_trial(&outcome.trials, |trial| trial.egress[at].total);
+        let egress = per_trial(&trials.trials, |trial| trial.egress[at].total);
         table.add_per_second(
             MetricKey::for_all_ops(MetricName::Egress, Stat::Rate),
             &egress,
@@ -71,10 +71,10 @@ pub(super) fn rows(period: &PhaseTrials) -> Vec<Row> {
 fn add_queue(
     table: &mut ScopeTable,
     station: &StationSpec,
-    tallies: &[&StationTally],
+    counters: &[&StationCounters],
     lengths: &[(f64, u64)],
 ) {
-    let waits = per_trial(tallies, |tally| &tally.waits);
+    let waits = per_trial(counters, |trial| &trial.waits);
     durations::add_mean(table, OpLabel::All, MetricName::QueueWait, &waits);
     durations::add_percentiles(table, OpLabel::All, MetricName::QueueWait, &waits);
 
@@ -83,41 +83,45 @@ fn add_queue(
         lengths,
     );
 
-    let longest = tallies
+    let max_length = counters
         .iter()
-        .map(|tally| tally.most_queued)
+        .map(|trial| trial.most_queued)
         .max()
         .unwrap_or(0);
-    let estimate = Estimate::without_interval(longest as f64, tallies.len(), tallies.len() as u64);
+    let estimate = IntervalEstimate::without_interval(
+        max_length as f64,
+        counters.len(),
+        counters.len() as u64,
+    );
     table.add_observed(
         MetricKey::for_all_ops(MetricName::QueueLength, Stat::Max),
         estimate,
     );
 
     if station.queue.is_some() {
-        let refused = per_trial(tallies, |tally| {
-            (tally.refused, tally.refused + tally.waits.count())
+        let rejections = per_trial(counters, |trial| {
+            (trial.refused, trial.refused + trial.waits.count())
         });
-        table.add_share(
+        table.add_fraction(
             MetricKey::for_all_ops(MetricName::QueueRejections, Stat::Rate),
-            &refused,
+            &rejections,
         );
     }
 }
 
 /// The timelines of all stations with limited servers.
-pub(super) fn server_timelines(outcome: &CaseTrials, phases: &Phases) -> Vec<ServerTimeline> {
-    let case = outcome.case;
+pub(super) fn server_timelines(trials: &CaseTrials, phases: &Phases) -> Vec<ServerTimeline> {
+    let case = trials.case;
 
     let mut timelines = Vec::new();
-    if outcome.unknown_queue().is_some() {
+    if trials.unmodeled_queue().is_some() {
         return timelines;
     }
 
     for (index, _) in case.limited_stations() {
         timelines.push(ServerTimeline {
             scope: Scope::from_station(case, &case.stations[index]),
-            points: timeline_points(outcome, phases, index),
+            points: timeline_points(trials, phases, index),
         });
     }
     timelines
@@ -132,8 +136,8 @@ fn timeline_points(trials: &CaseTrials, phases: &Phases, station: StationIx) -> 
     let mut points = Vec::new();
     for start in starts.take_while(|&start| start < trials.case.duration) {
         let bins: Vec<usize> = grid.bins_in(start..start + width).collect();
-        let utilization = highest(bins.iter().map(|&bin| levels[bin]));
-        let queue_length = ratio(&queue_lengths(trials, grid, station, &bins));
+        let utilization = max_estimate(bins.iter().map(|&bin| levels[bin]));
+        let queue_length = ratio_with_interval(&queue_lengths(trials, grid, station, &bins));
 
         for (metric, estimate) in [
             (TimelineMetric::Utilization, utilization),
@@ -155,20 +159,22 @@ fn utilization_by_bin(
     trials: &CaseTrials,
     phases: &Phases,
     station: StationIx,
-) -> Vec<Option<Estimate>> {
+) -> Vec<Option<IntervalEstimate>> {
     let mut levels = vec![None; phases.grid.bin_count()];
-    for phase in phases.judged() {
+    for phase in phases.threshold_phases() {
         let bins = phases.measured_bins(trials.case, phase.as_ref());
         let profile = LoadSeries::new(trials, &phases.grid, station, &bins)
             .profile(phase.map(|phase| phase.stage));
         for (&bin, level) in bins.iter().zip(profile) {
-            levels[bin] = highest([levels[bin], level].into_iter());
+            levels[bin] = max_estimate([levels[bin], level].into_iter());
         }
     }
     levels
 }
 
-fn highest(levels: impl Iterator<Item = Option<Estimate>>) -> Option<Estimate> {
+fn max_estimate(
+    levels: impl Iterator<Item = Option<IntervalEstimate>>,
+) -> Option<IntervalEstimate> {
     levels.flatten().max_by(|a, b| a.value.total_cmp(&b.value))
 }
 
@@ -181,8 +187,8 @@ fn queue_lengths(
 ) -> Vec<(f64, u64)> {
     let machines = f64::from(trials.case.stations[station].sharding.machines);
     let nanos: u64 = bins.iter().map(|&bin| grid.bin_width(bin).as_nanos()).sum();
-    per_trial(&trials.station_tallies(station), |tally| {
-        let queued: f64 = bins.iter().map(|&bin| tally.bins[bin].queued as f64).sum();
+    per_trial(&trials.station_counters(station), |trial| {
+        let queued: f64 = bins.iter().map(|&bin| trial.bins[bin].queued as f64).sum();
         (queued / machines / nanos as f64, 1)
     })
 }

@@ -2,15 +2,15 @@
 
 use edgelag_model::case::{MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{GuaranteeTally, LocationTally};
+use edgelag_sim::counters::{GuaranteeCounters, LocationCounters};
 use edgelag_sim::oracle::Guarantee;
 
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
 /// Adds the shares of reads and writes of sessions that violated each guarantee.
-pub(super) fn add_violations(table: &mut ScopeTable, tallies: &[&LocationTally]) {
-    let sessions = per_trial(tallies, |tally| &tally.sessions);
+pub(super) fn add_violations(table: &mut ScopeTable, counters: &[&LocationCounters]) {
+    let sessions = per_trial(counters, |trial| &trial.sessions);
 
     let reads = per_trial(&sessions, |trial| trial.reads);
     for guarantee in Guarantee::ALL {
@@ -27,7 +27,7 @@ fn add_guarantee(
     table: &mut ScopeTable,
     op: OpKind,
     guarantee: Guarantee,
-    trials: &[GuaranteeTally],
+    trials: &[GuaranteeCounters],
 ) {
     let metric = match guarantee {
         Guarantee::ReadYourWrites => MetricName::ReadYourWritesViolations,
@@ -37,8 +37,8 @@ fn add_guarantee(
     };
 
     let index = guarantee as usize;
-    let violated = per_trial(trials, |trial| {
+    let violations = per_trial(trials, |trial| {
         (trial.violated[index], trial.checked[index])
     });
-    table.add_share(MetricKey::rate(op, metric), &violated);
+    table.add_fraction(MetricKey::rate(op, metric), &violations);
 }

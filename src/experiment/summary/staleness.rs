@@ -2,31 +2,31 @@
 
 use edgelag_model::case::{MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, NamespaceTally};
+use edgelag_sim::counters::{LocationCounters, NamespaceCounters};
 
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
 /// Adds how the versions that an operation returned compare with the commits.
-pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
-    let verdicts = per_trial(tallies, |tally| tally.op(op).checked);
+pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, counters: &[&LocationCounters]) {
+    let read_checks = per_trial(counters, |trial| trial.op(op).checked);
 
-    let stale = per_trial(&verdicts, |checked| (checked.stale, checked.reads));
-    table.add_share(MetricKey::rate(op, MetricName::StaleRate), &stale);
+    let stale = per_trial(&read_checks, |checks| (checks.stale, checks.reads));
+    table.add_fraction(MetricKey::rate(op, MetricName::StaleRate), &stale);
 
-    let ahead = per_trial(&verdicts, |checked| (checked.ahead, checked.reads));
-    table.add_share(MetricKey::rate(op, MetricName::AheadRate), &ahead);
+    let ahead = per_trial(&read_checks, |checks| (checks.ahead, checks.reads));
+    table.add_fraction(MetricKey::rate(op, MetricName::AheadRate), &ahead);
 
-    let behind = per_trial(&verdicts, |checked| (checked.behind, checked.reads));
+    let behind = per_trial(&read_checks, |checks| (checks.behind, checks.reads));
     table.add_per_operation(MetricKey::mean(op, MetricName::Behind), &behind);
 }
 
 /// Adds the share of reads that found no value.
-pub(super) fn add_not_found(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let not_found = per_trial(tallies, |tally| {
-        (tally.not_found, tally.all.op(OpKind::Read).checked.reads)
+pub(super) fn add_not_found(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
+    let not_found = per_trial(counters, |trial| {
+        (trial.not_found, trial.all.op(OpKind::Read).checked.reads)
     });
-    table.add_share(
+    table.add_fraction(
         MetricKey::rate(OpKind::Read, MetricName::NotFound),
         &not_found,
     );

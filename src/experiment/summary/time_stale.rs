@@ -3,23 +3,23 @@
 use edgelag_base::Duration;
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, Merge, NamespaceTally, StaleTimes, WeightSums};
-use edgelag_stats::{Estimate, Histogram, KaplanMeier, Resolution};
+use edgelag_sim::counters::{LocationCounters, Merge, NamespaceCounters, StaleTimes, WeightSums};
+use edgelag_stats::{Histogram, IntervalEstimate, KaplanMeier, Resolution};
 
 use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use crate::trials::{LongestStale, per_trial};
+use crate::trials::{MaxStaleness, per_trial};
 
 /// Percentiles that are closer than this factor may lie in the same bucket of a histogram.
-const SAME_BUCKET: f64 = 1.01;
+const BUCKET_TOLERANCE: f64 = 1.01;
 
 /// Adds the maximum staleness, unless nothing was read or tracked.
 pub(super) fn add_max_staleness(
     table: &mut ScopeTable,
-    tallies: &[&LocationTally],
-    longest: LongestStale,
+    counters: &[&LocationCounters],
+    longest: MaxStaleness,
 ) {
-    let observations = tallies.iter().map(|tally| observations(tally)).sum();
+    let observations = counters.iter().map(|trial| observation_count(trial)).sum();
     if observations == 0 {
         return;
     }
@@ -32,9 +32,9 @@ pub(super) fn add_max_staleness(
         }
         _ => f64::INFINITY,
     };
-    let maximum = Estimate {
+    let maximum = IntervalEstimate {
         interval: Some((seconds, bound)),
-        ..Estimate::without_interval(seconds, tallies.len(), observations)
+        ..IntervalEstimate::without_interval(seconds, counters.len(), observations)
     };
     table.add_observed(MetricKey::MAX_STALENESS, maximum);
 }
@@ -45,12 +45,12 @@ pub(super) fn add_windows(
     table: &mut ScopeTable,
     metric: MetricName,
     windows: &[&StaleTimes],
-    longest: LongestStale,
+    longest: MaxStaleness,
     resolution: Resolution,
 ) {
     let distribution = longest.distribution(windows);
-    if distribution.has_hidden() {
-        add_partly_hidden(table, metric, distribution, longest, resolution);
+    if distribution.has_unresolved() {
+        add_censored_windows(table, metric, distribution, longest, resolution);
         return;
     }
 
@@ -61,48 +61,48 @@ pub(super) fn add_windows(
 }
 
 /// The number of reads, probes and followed writes that could have shown an old value.
-fn observations(tally: &LocationTally) -> u64 {
-    let reads = tally.op(OpKind::Read).checked.reads + tally.op(OpKind::Update).checked.reads;
-    let probes: u64 = tally.probes.iter().flatten().map(|fresh| fresh.of).sum();
-    let followed = &tally.stale_times.sample;
+fn observation_count(counters: &LocationCounters) -> u64 {
+    let reads = counters.op(OpKind::Read).checked.reads + counters.op(OpKind::Update).checked.reads;
+    let probes: u64 = counters.probes.iter().flatten().map(|fresh| fresh.of).sum();
+    let tracked_writes = &counters.stale_times.sample;
 
-    reads + probes + followed.ended.count() + followed.censored.count()
+    reads + probes + tracked_writes.ended.count() + tracked_writes.censored.count()
 }
 
 /// Adds the mean and the percentiles of times of which some may be far longer than was seen. A
 /// statistic that depends on their length is a lower bound.
-fn add_partly_hidden(
+fn add_censored_windows(
     table: &mut ScopeTable,
     metric: MetricName,
     distribution: KaplanMeier,
-    longest: LongestStale,
+    longest: MaxStaleness,
     resolution: Resolution,
 ) {
-    let as_seen = distribution.histograms(resolution);
-    let far_longer = distribution
-        .with_hidden_ending_at(longest.nanos.saturating_mul(2))
+    let observed_times = distribution.histograms(resolution);
+    let extended_times = distribution
+        .impute_unresolved(longest.nanos.saturating_mul(2))
         .histograms(resolution);
 
-    let sum: f64 = as_seen.iter().map(|trial| trial.sum() as f64).sum();
-    let count: u64 = as_seen.iter().map(Histogram::count).sum();
-    let mean = Estimate::without_interval(sum / count as f64, as_seen.len(), count);
+    let sum: f64 = observed_times.iter().map(|trial| trial.sum() as f64).sum();
+    let count: u64 = observed_times.iter().map(Histogram::count).sum();
+    let mean = IntervalEstimate::without_interval(sum / count as f64, observed_times.len(), count);
     table.add_observed(
         MetricKey::new(OpKind::Read, metric, Stat::Mean),
         mean.in_unit(NANOS_PER_SECOND).into_lower_bound(),
     );
 
-    let least = percentiles(table, metric, longest.weight, &as_seen);
-    let most = percentiles(table, metric, longest.weight, &far_longer);
-    for (least, most) in least.into_iter().zip(most) {
-        let measure = MetricKey::new(OpKind::Read, metric, least.stat);
-        let estimate = least.nanos.estimate;
+    let lower = percentiles(table, metric, longest.weight, &observed_times);
+    let upper = percentiles(table, metric, longest.weight, &extended_times);
+    for (lower, upper) in lower.into_iter().zip(upper) {
+        let key = MetricKey::new(OpKind::Read, metric, lower.stat);
+        let estimate = lower.nanos.estimate;
 
         let high = estimate.interval.map_or(estimate.value, |(_, high)| high);
-        if most.nanos.estimate.value > SAME_BUCKET * high {
+        if upper.nanos.estimate.value > BUCKET_TOLERANCE * high {
             let bound = estimate.in_unit(NANOS_PER_SECOND).into_lower_bound();
-            table.add_observed(measure, bound);
+            table.add_observed(key, bound);
         } else {
-            table.add(measure, Some(least.nanos.in_unit(NANOS_PER_SECOND)));
+            table.add(key, Some(lower.nanos.in_unit(NANOS_PER_SECOND)));
         }
     }
 }
@@ -120,42 +120,42 @@ fn percentiles(
 /// Adds t-visibility: the time after a commit from which a read is fresh with a given probability.
 pub(super) fn add_visibility(
     table: &mut ScopeTable,
-    tallies: &[&NamespaceTally],
-    longest: LongestStale,
+    counters: &[&NamespaceCounters],
+    longest: MaxStaleness,
 ) {
-    let thresholds = per_trial(tallies, |tally| &tally.thresholds);
-    let fresh_at_commit = per_trial(&thresholds, |trial| {
+    let visibility_times = per_trial(counters, |trial| &trial.thresholds);
+    let fresh_at_commit = per_trial(&visibility_times, |trial| {
         (trial.at_once, trial.at_once + trial.later.count())
     });
     if fresh_at_commit.iter().all(|&(_, writes)| writes == 0) {
-        add_visibility_from_windows(table, tallies, longest);
+        add_visibility_from_windows(table, counters, longest);
         return;
     }
-    table.add_share(
+    table.add_fraction(
         MetricKey::rate(OpKind::Read, MetricName::FreshAtCommit),
         &fresh_at_commit,
     );
 
     // Writes that are visible immediately count as zeros, because their share varies between
     // trials.
-    let weight = WeightSums::typical(tallies.iter().map(|tally| tally.followed_weights));
-    let with_zeros = per_trial(&thresholds, |trial| trial.all());
+    let weight = WeightSums::typical(counters.iter().map(|trial| trial.followed_weights));
+    let with_zeros = per_trial(&visibility_times, |trial| trial.all());
     let times: Vec<&Histogram> = with_zeros.iter().collect();
 
     for Percentile { stat, nanos } in
         durations::percentiles(table, weight, MetricName::TVisibility, &times)
     {
-        let measure = MetricKey::new(OpKind::Read, MetricName::TVisibility, stat);
+        let key = MetricKey::new(OpKind::Read, MetricName::TVisibility, stat);
 
         // A percentile that is 0 in all trials has no interval.
         if nanos.estimate.interval.is_some_and(|(_, high)| high > 0.0) {
-            table.add(measure, Some(nanos.in_unit(NANOS_PER_SECOND)));
+            table.add(key, Some(nanos.in_unit(NANOS_PER_SECOND)));
         } else {
-            let estimate = Estimate {
+            let estimate = IntervalEstimate {
                 interval: None,
                 ..nanos.estimate
             };
-            table.add_observed(measure, estimate.in_unit(NANOS_PER_SECOND));
+            table.add_observed(key, estimate.in_unit(NANOS_PER_SECOND));
         }
     }
 }
@@ -164,12 +164,12 @@ pub(super) fn add_visibility(
 /// logs, or faults. If a location's reads can take several paths, the stalest one counts.
 fn add_visibility_from_windows(
     table: &mut ScopeTable,
-    tallies: &[&NamespaceTally],
-    longest: LongestStale,
+    counters: &[&NamespaceCounters],
+    longest: MaxStaleness,
 ) {
-    let pooled = per_trial(tallies, |tally| {
+    let pooled = per_trial(counters, |trial| {
         let mut windows = StaleTimes::default();
-        for location in tally.locations.iter().flatten() {
+        for location in trial.locations.iter().flatten() {
             windows.merge(&location.stale_times);
         }
         windows

@@ -7,7 +7,7 @@ use edgelag_base::Duration;
 use edgelag_base::dist::{Dist, PointMass};
 use edgelag_model::case::{Case, Delays, MetricName, Stat, TypicalWeights};
 
-use super::Row;
+use super::SummaryRow;
 
 /// With 95% confidence, an event that never occurred was expected at most this often.
 const RULE_OF_THREE: f64 = 3.0;
@@ -64,7 +64,7 @@ impl Tail {
 }
 
 /// Widens the intervals of all mean latencies and mean flow times.
-pub(super) fn cover_unseen_tails(rows: &mut [Row], case: &Case) {
+pub(super) fn cover_unseen_tails(rows: &mut [SummaryRow], case: &Case) {
     let network_tails = |requests: usize| {
         case.network.random_delays().filter_map(move |delay| {
             Tail::new(delay, f64::from(Delays::HOPS_PER_REQUEST) * requests as f64)
@@ -72,21 +72,21 @@ pub(super) fn cover_unseen_tails(rows: &mut [Row], case: &Case) {
     };
 
     for index in case.namespace_indices() {
-        let access = case
+        let access_tails = case
             .clients(index)
             .filter_map(|clients| Tail::new(clients.access_delay.as_ref()?, 2.0));
-        let tails: Vec<Tail> = network_tails(1).chain(access).collect();
+        let tails: Vec<Tail> = network_tails(1).chain(access_tails).collect();
         let name = &case.namespaces[index].name;
-        let own = rows
+        let latency_rows = rows
             .iter_mut()
             .filter(|row| row.metric() == MetricName::Latency && row.namespace() == Some(name));
-        widen_means(own, &tails, case.typical_weights(index));
+        widen_means(latency_rows, &tails, case.typical_weights(index));
     }
 
     for flow in &case.flows {
         let mut tails: Vec<Tail> = network_tails(flow.steps.len()).collect();
         for step in &flow.steps {
-            let clients = &case.populations[step.population];
+            let clients = &case.client_groups[step.client_group];
             let delays = [
                 (&step.after, 1.0),
                 (&clients.think, 1.0),
@@ -98,15 +98,15 @@ pub(super) fn cover_unseen_tails(rows: &mut [Row], case: &Case) {
                     .filter_map(|(delay, draws)| Tail::new(delay.as_ref()?, draws)),
             );
         }
-        let own = rows.iter_mut().filter(|row| {
+        let flow_time_rows = rows.iter_mut().filter(|row| {
             row.metric() == MetricName::FlowTime && row.scope().flow() == Some(&flow.name)
         });
-        widen_means(own, &tails, case.typical_weights_of_flow(flow));
+        widen_means(flow_time_rows, &tails, case.typical_flow_weights(flow));
     }
 }
 
 fn widen_means<'a>(
-    rows: impl Iterator<Item = &'a mut Row>,
+    rows: impl Iterator<Item = &'a mut SummaryRow>,
     tails: &[Tail],
     weights: TypicalWeights,
 ) {
@@ -115,11 +115,11 @@ fn widen_means<'a>(
     }
 
     for row in rows.filter(|row| row.stat() == Stat::Mean && !row.estimate.is_lower_bound()) {
-        let simulated = row.estimate.n as f64 / weights.of(row.measure().op);
-        let unseen = tails
+        let simulated_ops = row.estimate.n as f64 / weights.weight_for(row.metric_key().op);
+        let tail_seconds = tails
             .iter()
-            .map(|tail| tail.unseen_seconds(simulated))
+            .map(|tail| tail.unseen_seconds(simulated_ops))
             .sum();
-        row.change(|mean| mean.with_unseen_tail(unseen));
+        row.update_estimate(|mean| mean.with_unseen_tail(tail_seconds));
     }
 }

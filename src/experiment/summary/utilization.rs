@@ -8,8 +8,8 @@ use std::ops::Range;
 
 use edgelag_base::StationIx;
 use edgelag_model::case::{Stage, TimeGrid};
-use edgelag_sim::counters::StationTally;
-use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio};
+use edgelag_sim::counters::StationCounters;
+use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_ratio};
 
 use super::scope_table::NANOS_PER_SECOND;
 use crate::trials::{CaseTrials, per_trial};
@@ -17,7 +17,7 @@ use crate::trials::{CaseTrials, per_trial};
 const MINUTE: f64 = 60.0 * NANOS_PER_SECOND;
 
 /// A backlog is sustained if it lasts this many nanoseconds.
-const SUSTAINED: f64 = 5.0 * NANOS_PER_SECOND;
+const MIN_BACKLOG_NANOS: f64 = 5.0 * NANOS_PER_SECOND;
 
 /// A lower bound lies this many standard errors below the estimate. The margin is wide because
 /// hundreds of windows compete.
@@ -25,7 +25,7 @@ const STANDARD_ERRORS: f64 = 5.0;
 
 /// A station's load over a sequence of bins. Windows are ranges of positions in that sequence.
 pub(super) struct LoadSeries<'a> {
-    tallies: Vec<&'a StationTally>,
+    trial_counters: Vec<&'a StationCounters>,
     servers: f64,
     bins: &'a [usize],
     /// The totals before each position, and after the last.
@@ -33,7 +33,7 @@ pub(super) struct LoadSeries<'a> {
     /// The variance of the mean busy time per server, divided by that mean.
     dispersion: f64,
     /// The most work per server that closed-loop clients can queue up, in nanoseconds.
-    bounded_backlog: f64,
+    max_closed_loop_backlog: f64,
     is_sampled: bool,
 }
 
@@ -55,7 +55,7 @@ pub(super) struct Load {
 
 impl Load {
     fn work(self) -> f64 {
-        if self.is_deferred() {
+        if self.has_deferred_work() {
             self.demand
         } else {
             self.busy
@@ -64,7 +64,7 @@ impl Load {
 
     /// Returns true if busy time understates the load, because it stops at 100% and omits the
     /// writes that queue behind a catch-up.
-    fn is_deferred(self) -> bool {
+    fn has_deferred_work(self) -> bool {
         self.demand > self.length || self.background > 0.0
     }
 }
@@ -76,11 +76,11 @@ impl<'a> LoadSeries<'a> {
         station: StationIx,
         bins: &'a [usize],
     ) -> LoadSeries<'a> {
-        let tallies = trials.station_tallies(station);
+        let trial_counters = trials.station_counters(station);
         let spec = &trials.case.stations[station];
         let machines = f64::from(spec.sharding.machines);
         let servers = machines * f64::from(spec.concurrency.unwrap_or(1));
-        let count = tallies.len() as f64;
+        let trial_count = trial_counters.len() as f64;
 
         let mut sum = Load::default();
         let mut prefix_sums = vec![sum];
@@ -91,20 +91,22 @@ impl<'a> LoadSeries<'a> {
             sum.length += length;
             sum.weighted_length += length * period.map_or(1.0, |period| period.weight as f64);
 
-            for load in tallies.iter().map(|tally| tally.bins[bin]) {
-                sum.busy += load.busy as f64 / servers / count;
-                sum.demand += load.demand as f64 / servers / count;
-                sum.background += load.background as f64 / servers / count;
-                sum.queued += load.queued as f64 / machines / count;
+            for load in trial_counters.iter().map(|counters| counters.bins[bin]) {
+                sum.busy += load.busy as f64 / servers / trial_count;
+                sum.demand += load.demand as f64 / servers / trial_count;
+                sum.background += load.background as f64 / servers / trial_count;
+                sum.queued += load.queued as f64 / machines / trial_count;
             }
             prefix_sums.push(sum);
         }
 
         LoadSeries {
-            dispersion: dispersion(&tallies) / servers / count,
-            bounded_backlog: trials.case.closed_loops().clients * dispersion(&tallies) / servers,
+            dispersion: dispersion(&trial_counters) / servers / trial_count,
+            max_closed_loop_backlog: trials.case.closed_loops().clients
+                * dispersion(&trial_counters)
+                / servers,
             is_sampled: trials.case.sample.is_some(),
-            tallies,
+            trial_counters,
             servers,
             bins,
             prefix_sums,
@@ -121,7 +123,7 @@ impl<'a> LoadSeries<'a> {
 
         // Closed-loop clients fill a queue once, and then slow down with the servers.
         let mut demand = end.demand - start.demand;
-        if demand <= length + self.bounded_backlog {
+        if demand <= length + self.max_closed_loop_backlog {
             demand = demand.min(length);
         }
 
@@ -143,7 +145,7 @@ impl<'a> LoadSeries<'a> {
     }
 
     /// Estimates the utilization of the whole series, which covers a phase of this `stage`.
-    pub(super) fn utilization(&self, stage: Option<Stage>) -> Option<SampledEstimate> {
+    pub(super) fn utilization(&self, stage: Option<Stage>) -> Option<TrialEstimate> {
         let busiest = self.estimate(&self.busiest_window(self.all()))?;
         let backlogs = self.backlogs(stage);
         if busiest.estimate.value >= 1.0 || backlogs.is_empty() {
@@ -157,28 +159,28 @@ impl<'a> LoadSeries<'a> {
 
         // Sampling noise can look like a backlog, so the interval reaches down to what is certain.
         let (low, _) = busiest.estimate.interval.unwrap_or_default();
-        let certain = backlogs
+        let best_lower_bound = backlogs
             .iter()
             .map(|window| self.lower_bound(window))
             .fold(low, f64::max);
-        Some(saturated.covering(certain.min(1.0)))
+        Some(saturated.covering(best_lower_bound.min(1.0)))
     }
 
     /// Returns the utilization at each position, as a step function that peaks at
     /// [`LoadSeries::utilization`].
-    pub(super) fn profile(&self, stage: Option<Stage>) -> Vec<Option<Estimate>> {
+    pub(super) fn profile(&self, stage: Option<Stage>) -> Vec<Option<IntervalEstimate>> {
         let mut levels = vec![None; self.bins.len()];
-        let mut pending: Vec<(Range<usize>, Option<Estimate>)> = vec![(self.all(), None)];
+        let mut pending: Vec<(Range<usize>, Option<IntervalEstimate>)> = vec![(self.all(), None)];
         while let Some((range, ceiling)) = pending.pop() {
             let window = self.busiest_window(range.clone());
-            let Some(own) = self.estimate(&window) else {
+            let Some(peak) = self.estimate(&window) else {
                 continue;
             };
 
             // What is left beside a window can be shorter than a minute, and higher by chance.
             let level = ceiling
-                .filter(|ceiling| ceiling.value < own.estimate.value)
-                .or(Some(own.estimate));
+                .filter(|ceiling| ceiling.value < peak.estimate.value)
+                .or(Some(peak.estimate));
             pending.extend([
                 (range.start..window.start, level),
                 (window.end..range.end, level),
@@ -186,7 +188,7 @@ impl<'a> LoadSeries<'a> {
             levels[window].fill(level);
         }
 
-        let saturated = self.saturated().map(|sampled| sampled.estimate);
+        let saturated = self.saturated().map(|utilization| utilization.estimate);
         for position in self.backlogs(stage).into_iter().flatten() {
             levels[position] = levels[position]
                 .filter(|level| level.value >= 1.0)
@@ -195,8 +197,8 @@ impl<'a> LoadSeries<'a> {
         levels
     }
 
-    fn saturated(&self) -> Option<SampledEstimate> {
-        sampled_ratio(&vec![(1.0, 1); self.tallies.len()])
+    fn saturated(&self) -> Option<TrialEstimate> {
+        estimate_ratio(&vec![(1.0, 1); self.trial_counters.len()])
     }
 
     /// Finds the sustained backlogs that an incident causes, which a one-minute average would hide.
@@ -215,23 +217,23 @@ impl<'a> LoadSeries<'a> {
                 && load.queued >= MIN_QUEUE_LENGTH * load.length;
             is_saturated || self.lower_bound(window) > 1.0
         };
-        self.windows(self.all(), SUSTAINED)
+        self.windows(self.all(), MIN_BACKLOG_NANOS)
             .filter(is_backlogged)
             .collect()
     }
 
     fn busiest_window(&self, range: Range<usize>) -> Range<usize> {
-        let whole = self.load(&range);
+        let total = self.load(&range);
         let lengths = std::iter::successors(Some(MINUTE), |length| Some(3.0 * length));
         let windows = lengths
-            .take_while(|&length| length < whole.length)
+            .take_while(|&length| length < total.length)
             .flat_map(|length| self.windows(range.clone(), length));
 
         let mut busiest = range.clone();
         for window in windows {
             // With few requests, every bound is negative except that of an idle window.
             let load = self.load(&window);
-            let is_above_mean = load.work() / load.length > whole.work() / whole.length;
+            let is_above_mean = load.work() / load.length > total.work() / total.length;
             if is_above_mean && self.lower_bound(&window) > self.lower_bound(&busiest) {
                 busiest = window;
             }
@@ -248,13 +250,15 @@ impl<'a> LoadSeries<'a> {
         })
     }
 
-    fn estimate(&self, window: &Range<usize>) -> Option<SampledEstimate> {
+    fn estimate(&self, window: &Range<usize>) -> Option<TrialEstimate> {
         let load = self.load(window);
-        let ratios = per_trial(&self.tallies, |tally| {
-            let bins = self.bins[window.clone()].iter().map(|&bin| tally.bins[bin]);
+        let ratios = per_trial(&self.trial_counters, |counters| {
+            let bins = self.bins[window.clone()]
+                .iter()
+                .map(|&bin| counters.bins[bin]);
             let work: u128 = bins
                 .map(|bin| {
-                    if load.is_deferred() {
+                    if load.has_deferred_work() {
                         bin.demand
                     } else {
                         bin.busy
@@ -264,9 +268,9 @@ impl<'a> LoadSeries<'a> {
             (work as f64 / self.servers, load.length as u64)
         });
 
-        let mut sampled = sampled_ratio(&ratios)?;
-        sampled.estimate.n = ratios.len() as u64;
-        Some(sampled)
+        let mut utilization = estimate_ratio(&ratios)?;
+        utilization.estimate.n = ratios.len() as u64;
+        Some(utilization)
     }
 }
 
@@ -274,10 +278,16 @@ impl<'a> LoadSeries<'a> {
 ///
 /// With Poisson arrivals and service times S, the work in a window is a compound Poisson sum, so
 /// this is E(S²) / E(S). In a sample, the weights of keys and thinned reads are factors on S.
-fn dispersion(tallies: &[&StationTally]) -> f64 {
+fn dispersion(trial_counters: &[&StationCounters]) -> f64 {
     const SQUARE_NANOS_PER_SQUARE_MICRO: f64 = 1e6;
 
-    let squares: f64 = tallies.iter().map(|tally| tally.busy_squares as f64).sum();
-    let busy: f64 = tallies.iter().map(|tally| tally.busy as f64).sum();
+    let squares: f64 = trial_counters
+        .iter()
+        .map(|counters| counters.busy_squares as f64)
+        .sum();
+    let busy: f64 = trial_counters
+        .iter()
+        .map(|counters| counters.busy as f64)
+        .sum();
     SQUARE_NANOS_PER_SQUARE_MICRO * squares / busy.max(1.0)
 }

@@ -3,13 +3,13 @@
 use std::cmp::Reverse;
 
 use edgelag_base::{Duration, StationIx};
-use edgelag_model::case::{Case, QueueBias, UnknownQueue};
+use edgelag_model::case::{Case, QueueBias, UnmodeledQueue};
 use edgelag_plan::affordable_trials;
 use edgelag_sim::Execution;
-use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, StationTally};
+use edgelag_sim::counters::{LocationCounters, NamespaceCounters, StationCounters, TrialResult};
 use edgelag_stats::InterimAnalyses;
 
-use super::plan::Plan;
+use super::plan::TrialPlan;
 use crate::trials::saved::empty_trial;
 
 /// The finished trials of one case, in order.
@@ -18,7 +18,7 @@ pub struct CaseTrials<'a> {
     /// How the trials are simulated.
     pub execution: Execution,
     /// The trials; fewer than requested only after an interruption.
-    pub trials: Vec<Observations>,
+    pub trials: Vec<TrialResult>,
     /// The numbers of the trials, from 0.
     pub numbers: Vec<u32>,
     /// How often the trials may have been analyzed while more were added.
@@ -27,7 +27,7 @@ pub struct CaseTrials<'a> {
 
 impl<'a> CaseTrials<'a> {
     /// A case of a plan, without any trial yet.
-    pub fn new(case: &'a Case, plan: &Plan) -> CaseTrials<'a> {
+    pub fn new(case: &'a Case, plan: &TrialPlan) -> CaseTrials<'a> {
         CaseTrials {
             case,
             execution: plan.execution,
@@ -38,7 +38,7 @@ impl<'a> CaseTrials<'a> {
     }
 
     /// Inserts a trial in order of its number.
-    pub fn add(&mut self, number: u32, trial: Observations) {
+    pub fn insert(&mut self, number: u32, trial: TrialResult) {
         let position = self.numbers.partition_point(|&other| other < number);
         self.numbers.insert(position, number);
         self.trials.insert(position, trial);
@@ -48,7 +48,7 @@ impl<'a> CaseTrials<'a> {
         if let Some(stopped) = self
             .trials
             .iter()
-            .find(|it| it.stopped_by.is_some())
+            .find(|trial| trial.stopped_by.is_some())
             .cloned()
         {
             self.trials.fill(stopped);
@@ -56,16 +56,16 @@ impl<'a> CaseTrials<'a> {
     }
 
     /// The queue that a sample can't reproduce; of several, the first with the widest reach.
-    pub fn unknown_queue(&self) -> Option<&UnknownQueue> {
+    pub fn unmodeled_queue(&self) -> Option<&UnmodeledQueue> {
         let queues = self
             .trials
             .iter()
-            .filter_map(|it| it.unknown_queue.as_ref());
+            .filter_map(|trial| trial.unknown_queue.as_ref());
         queues.min_by_key(|queue| Reverse(queue.reach))
     }
 
     /// Returns how many trials fit into the default budget, going by the pilot's events.
-    pub(crate) fn affordable(&self) -> f64 {
+    pub(crate) fn affordable_trial_count(&self) -> f64 {
         let pilot = self.trials.iter().take(self.case.rounds.pilot() as usize);
         let count = pilot.len() as f64;
         affordable_trials(
@@ -123,7 +123,7 @@ impl<'a> CaseTrials<'a> {
     }
 
     /// Each trial alone.
-    pub(crate) fn one_by_one(&self) -> impl Iterator<Item = CaseTrials<'a>> {
+    pub(crate) fn split_by_trial(&self) -> impl Iterator<Item = CaseTrials<'a>> {
         let numbered = self.numbers.iter().zip(&self.trials);
         numbered.map(|(&number, trial)| CaseTrials {
             case: self.case,
@@ -135,17 +135,17 @@ impl<'a> CaseTrials<'a> {
     }
 
     /// What each trial counted in the namespace at this position.
-    pub(crate) fn namespace_tallies(&self, namespace: usize) -> Vec<&NamespaceTally> {
+    pub(crate) fn namespace_counters(&self, namespace: usize) -> Vec<&NamespaceCounters> {
         per_trial(&self.trials, |trial| &trial.namespaces[namespace].total)
     }
 
     /// What each trial counted in a namespace at one location; `None` unless all trials have counts
     /// there.
-    pub fn location_tallies(
+    pub fn location_counters(
         &self,
         namespace: usize,
         location: usize,
-    ) -> Option<Vec<&LocationTally>> {
+    ) -> Option<Vec<&LocationCounters>> {
         self.trials
             .iter()
             .map(|trial| trial.namespaces[namespace].locations[location].as_deref())
@@ -155,11 +155,16 @@ impl<'a> CaseTrials<'a> {
     /// The longest time that a request has waited for a server.
     pub fn longest_queue_wait(&self) -> Duration {
         let stations = self.trials.iter().flat_map(|trial| &trial.stations);
-        Duration::from_nanos(stations.filter_map(|it| it.waits.max()).max().unwrap_or(0))
+        Duration::from_nanos(
+            stations
+                .filter_map(|station| station.waits.max())
+                .max()
+                .unwrap_or(0),
+        )
     }
 
     /// What each trial counted at a station.
-    pub(crate) fn station_tallies(&self, station: StationIx) -> Vec<&StationTally> {
+    pub(crate) fn station_counters(&self, station: StationIx) -> Vec<&StationCounters> {
         per_trial(&self.trials, |trial| &trial.stations[station].total)
     }
 }

@@ -6,11 +6,11 @@
 use edgelag_base::dist::{Dist, LagCycles};
 use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{
-    Case, Flow, Independent, MetricName, OpLabel, Stage, Tail, TypicalWeights,
+    Case, Flow, IndependenceUnit, MetricName, OpLabel, Stage, TailAssumption, TypicalWeights,
 };
-use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
-use edgelag_sim::counters::{LocationTally, StationTally, WeightSums};
-use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
+use edgelag_model::faults::{FaultEffect, FaultSchedule, LinkImpairment};
+use edgelag_sim::counters::{LocationCounters, StationCounters, WeightSums};
+use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_fraction, estimate_ratio};
 
 use super::case_trials::{CaseTrials, per_trial};
 
@@ -30,24 +30,24 @@ pub(crate) struct EffectiveSample {
     /// Read requests to the replicas.
     fetches: f64,
     /// The measured time divided by the duration of a random fault; `None` without random faults.
-    faults: Option<f64>,
+    fault_windows: Option<f64>,
     /// The measured time divided by the time whose writes one failover may lose by chance.
-    bursts: f64,
+    burst_windows: f64,
     /// The measured time divided by that for which a high lag lasts; infinite except for flows.
-    episodes: f64,
+    lag_windows: f64,
     /// The share of requests that find a free server, at the location where it is lowest. Such a
     /// request starts a new busy period; all requests that queue behind it depend on it.
-    idle_share: f64,
+    idle_fraction: f64,
     /// The requests that show that no queue was long enough to fail a write.
     queue_observations: f64,
     weights: TypicalWeights,
     /// The operations that shares and percentiles are taken of.
     op: OpLabel,
     /// Observers choose their writes by weight, and so have typical weights of their own.
-    followed_weight: f64,
+    tracked_write_weight: f64,
     probe_weight: f64,
     /// One of these two, if shares and percentiles are taken of observations instead of `op`.
-    observed_weight: Option<f64>,
+    weight_override: Option<f64>,
 }
 
 /// What a staleness bound implies for the stale-read rate.
@@ -67,7 +67,7 @@ impl StaleLimit {
         let case = trials.case;
         let bound = case.staleness_bound(
             index,
-            Tail::for_month(case, index, trials.longest_queue_wait()),
+            TailAssumption::for_month(case, index, trials.longest_queue_wait()),
         );
         let rate = case.recently_written_fraction(index, bound);
         let seconds =
@@ -81,13 +81,13 @@ impl StaleLimit {
 
 impl EffectiveSample {
     /// For a namespace over all locations.
-    pub(crate) fn new(outcome: &CaseTrials, namespace: usize) -> EffectiveSample {
-        let case = outcome.case;
+    pub(crate) fn new(trials: &CaseTrials, namespace: usize) -> EffectiveSample {
+        let case = trials.case;
         let index = NamespaceIx::from_position(namespace);
-        let trials = outcome.trials.len() as f64;
-        let tallies = outcome.namespace_tallies(namespace);
+        let trial_count = trials.trials.len() as f64;
+        let trial_counters = trials.namespace_counters(namespace);
 
-        let commits: u64 = tallies.iter().map(|tally| tally.commits).sum();
+        let commits: u64 = trial_counters.iter().map(|counters| counters.commits).sum();
         let has_writers = case
             .clients(index)
             .any(|clients| clients.writes_per_second() > 0.0);
@@ -99,55 +99,63 @@ impl EffectiveSample {
         };
 
         EffectiveSample {
-            trials,
+            trials: trial_count,
             commits,
             effective_writes: case.effective_write_rate(index).map(|rate| {
-                rate.min(lag_spike_rate(case, index)) * simulated_seconds(case, &weights) * trials
+                rate.min(lag_spike_rate(case, index))
+                    * simulated_seconds(case, &weights)
+                    * trial_count
             }),
             enrichment: case.write_enrichment(index),
-            stale_limit: StaleLimit::new(outcome, index),
-            fetches: count_fetches(&per_trial(&tallies, |tally| &tally.all)),
-            faults: fault_windows(case, index).map(|windows| windows * trials),
-            bursts: burst_windows(case, index) * trials,
-            episodes: f64::INFINITY,
+            stale_limit: StaleLimit::new(trials, index),
+            fetches: count_fetches(&per_trial(&trial_counters, |counters| &counters.all)),
+            fault_windows: fault_windows(case, index).map(|windows| windows * trial_count),
+            burst_windows: burst_windows(case, index) * trial_count,
+            lag_windows: f64::INFINITY,
             queue_observations: 0.0,
-            idle_share: lowest_idle_share(outcome),
+            idle_fraction: min_idle_fraction(trials),
             weights,
             op: OpLabel::READ,
-            followed_weight: WeightSums::typical(tallies.iter().map(|it| it.followed_weights)),
-            probe_weight: WeightSums::typical(tallies.iter().map(|it| it.probe_weights)),
-            observed_weight: None,
+            tracked_write_weight: WeightSums::typical(
+                trial_counters
+                    .iter()
+                    .map(|counters| counters.followed_weights),
+            ),
+            probe_weight: WeightSums::typical(
+                trial_counters.iter().map(|counters| counters.probe_weights),
+            ),
+            weight_override: None,
         }
     }
 
     /// For a flow that this number of `changes` has put to the test; `None` if none can make it
     /// fail.
     pub(crate) fn for_flow(
-        outcome: &CaseTrials,
+        trials: &CaseTrials,
         flow: &Flow,
         changes: Option<u64>,
     ) -> EffectiveSample {
-        let case = outcome.case;
-        let trials = outcome.trials.len();
-        let weights = case.typical_weights_of_flow(flow);
+        let case = trials.case;
+        let trial_count = trials.trials.len();
+        let weights = case.typical_flow_weights(flow);
 
         let namespaces = flow.steps.iter().map(|step| step.namespace);
         let windows = namespaces.filter_map(|namespace| fault_windows(case, namespace));
         EffectiveSample {
             commits: changes.map_or(f64::INFINITY, |changes| changes as f64),
-            faults: windows
+            fault_windows: windows
                 .reduce(f64::min)
-                .map(|fewest| fewest * trials as f64),
-            episodes: lag_windows(case, flow) * trials as f64 / weights.time.typical,
-            idle_share: lowest_idle_share(outcome),
+                .map(|min_windows| min_windows * trial_count as f64),
+            lag_windows: lag_windows(case, flow) * trial_count as f64 / weights.time.typical,
+            idle_fraction: min_idle_fraction(trials),
             weights,
-            ..EffectiveSample::from_trials(trials)
+            ..EffectiveSample::from_trial_count(trial_count)
         }
     }
 
     /// Adapts a flow's sample to its oversampled flows, which have this typical `weight`.
     pub(crate) fn oversampled(mut self, flow: &Flow, weight: f64) -> EffectiveSample {
-        self.observed_weight = Some(weight);
+        self.weight_override = Some(weight);
 
         // A flow that reads only its own writes brings along the change that tests it.
         let mut steps = flow.steps.iter().enumerate();
@@ -160,58 +168,58 @@ impl EffectiveSample {
     }
 
     /// For a number of trials without further information.
-    pub(crate) fn from_trials(trials: usize) -> EffectiveSample {
+    pub(crate) fn from_trial_count(trial_count: usize) -> EffectiveSample {
         EffectiveSample {
-            trials: trials as f64,
+            trials: trial_count as f64,
             commits: 0.0,
             effective_writes: None,
             enrichment: 1.0,
             stale_limit: None,
             fetches: 0.0,
-            faults: None,
-            bursts: 0.0,
-            episodes: f64::INFINITY,
-            idle_share: 1.0,
+            fault_windows: None,
+            burst_windows: 0.0,
+            lag_windows: f64::INFINITY,
+            idle_fraction: 1.0,
             queue_observations: 0.0,
             weights: TypicalWeights::ONE,
             op: OpLabel::READ,
-            followed_weight: 1.0,
+            tracked_write_weight: 1.0,
             probe_weight: 1.0,
-            observed_weight: None,
+            weight_override: None,
         }
     }
 
     /// For the servers of one station.
-    pub(crate) fn from_station(case: &Case, tallies: &[&StationTally]) -> EffectiveSample {
+    pub(crate) fn for_station(case: &Case, trial_counters: &[&StationCounters]) -> EffectiveSample {
         EffectiveSample {
-            weights: case.greatest_typical_weights(),
-            idle_share: idle_share(tallies).unwrap_or(1.0),
-            ..EffectiveSample::from_trials(tallies.len())
+            weights: case.max_typical_weights(),
+            idle_fraction: idle_fraction(trial_counters).unwrap_or(1.0),
+            ..EffectiveSample::from_trial_count(trial_counters.len())
         }
     }
 
     /// For the link of one location.
-    pub(crate) fn for_link(outcome: &CaseTrials) -> EffectiveSample {
+    pub(crate) fn for_link(trials: &CaseTrials) -> EffectiveSample {
         EffectiveSample {
-            weights: outcome.case.greatest_typical_weights(),
-            ..EffectiveSample::from_trials(outcome.trials.len())
+            weights: trials.case.max_typical_weights(),
+            ..EffectiveSample::from_trial_count(trials.trials.len())
         }
     }
 
     /// Narrows the sample to one location.
-    pub(crate) fn at(self, tallies: &[&LocationTally]) -> EffectiveSample {
+    pub(crate) fn at_location(self, trial_counters: &[&LocationCounters]) -> EffectiveSample {
         EffectiveSample {
-            fetches: count_fetches(tallies),
+            fetches: count_fetches(trial_counters),
             ..self
         }
     }
 
     /// For isolated writes, which meet no other write, fault or outage; `per_trial` in each trial.
-    pub(crate) fn of_isolated_writes(self, per_trial: u64) -> EffectiveSample {
+    pub(crate) fn for_isolated_writes(self, writes_per_trial: u64) -> EffectiveSample {
         EffectiveSample {
-            commits: per_trial as f64 * self.trials,
+            commits: writes_per_trial as f64 * self.trials,
             effective_writes: None,
-            faults: None,
+            fault_windows: None,
             weights: TypicalWeights::ONE,
             ..self
         }
@@ -227,8 +235,8 @@ impl EffectiveSample {
                 ..limit
             }),
             fetches: self.fetches * fraction,
-            episodes: self.episodes * fraction,
-            faults: self.faults.map(|faults| faults * fraction),
+            lag_windows: self.lag_windows * fraction,
+            fault_windows: self.fault_windows.map(|faults| faults * fraction),
             ..self
         }
     }
@@ -258,12 +266,15 @@ impl EffectiveSample {
         let case = trials.case;
         let namespace = &case.namespaces[index];
         let busy_periods = |station| -> u64 {
-            let tallies = trials.station_tallies(station);
-            let has_rejected = tallies.iter().any(|tally| tally.refused > 0);
+            let trial_counters = trials.station_counters(station);
+            let has_rejected = trial_counters.iter().any(|counters| counters.refused > 0);
             if has_rejected {
                 0
             } else {
-                tallies.iter().map(|tally| tally.waits.count_up_to(0)).sum()
+                trial_counters
+                    .iter()
+                    .map(|counters| counters.waits.count_up_to(0))
+                    .sum()
             }
         };
         let stations = namespace
@@ -271,15 +282,16 @@ impl EffectiveSample {
             .at
             .iter()
             .flat_map(|&at| case.replica_stations(namespace, at));
-        let tail = Tail {
+        let tail = TailAssumption {
             draws: MAX_OBSERVATIONS,
             queue_wait: trials.longest_queue_wait(),
         };
 
         match stations.map(busy_periods).min() {
-            Some(fewest) if case.writes_meet_timeouts(index, tail) => EffectiveSample {
-                queue_observations: (fewest as f64 / self.weights.of(OpLabel::All))
-                    .min(MAX_OBSERVATIONS),
+            Some(min_busy_periods) if case.writes_meet_timeouts(index, tail) => EffectiveSample {
+                queue_observations: (min_busy_periods as f64
+                    / self.weights.weight_for(OpLabel::All))
+                .min(MAX_OBSERVATIONS),
                 ..self
             },
             _ => self,
@@ -295,38 +307,38 @@ impl EffectiveSample {
     }
 
     /// The effective sample of operations other than reads.
-    pub(crate) fn of_op(self, op: OpLabel) -> EffectiveSample {
+    pub(crate) fn for_op(self, op: OpLabel) -> EffectiveSample {
         EffectiveSample { op, ..self }
     }
 
     /// The effective sample of followed writes, and the thresholds that are drawn from them.
-    pub(crate) fn of_followed(self) -> EffectiveSample {
+    pub(crate) fn for_tracked_writes(self) -> EffectiveSample {
         EffectiveSample {
-            observed_weight: Some(self.followed_weight),
+            weight_override: Some(self.tracked_write_weight),
             ..self
         }
     }
 
-    pub(crate) fn of_probes(self) -> EffectiveSample {
+    pub(crate) fn for_probes(self) -> EffectiveSample {
         EffectiveSample {
-            observed_weight: Some(self.probe_weight),
+            weight_override: Some(self.probe_weight),
             ..self
         }
     }
 
     /// The effective sample of the observations behind a metric of these operations.
-    pub(crate) fn of_metric(self, op: OpLabel, metric: MetricName) -> EffectiveSample {
+    pub(crate) fn for_metric(self, op: OpLabel, metric: MetricName) -> EffectiveSample {
         match metric {
             MetricName::Staleness | MetricName::TVisibility | MetricName::FreshAtCommit => {
-                self.of_followed()
+                self.for_tracked_writes()
             }
-            _ => self.of_op(op),
+            _ => self.for_op(op),
         }
     }
 
     /// Returns how many writes one unlucky failover would lose together.
     pub(crate) fn writes_per_burst(&self) -> f64 {
-        let burst = self.commits / self.bursts.max(self.trials);
+        let burst = self.commits / self.burst_windows.max(self.trials);
         if burst.is_finite() {
             burst.max(self.weight())
         } else {
@@ -336,109 +348,126 @@ impl EffectiveSample {
 
     /// The weight of a typical operation; 1 without a sample.
     pub(crate) fn weight(&self) -> f64 {
-        self.observed_weight
-            .unwrap_or_else(|| self.weights.of(self.op))
+        self.weight_override
+            .unwrap_or_else(|| self.weights.weight_for(self.op))
     }
 
     /// Estimates the share of a metric from the hits and the total of each trial.
-    pub(crate) fn sampled_share<N: Copy + Into<u128>>(
+    pub(crate) fn estimate_fraction<N: Copy + Into<u128>>(
         &self,
         metric: MetricName,
         counts: &[(N, N)],
-    ) -> Option<SampledEstimate> {
+    ) -> Option<TrialEstimate> {
         let operations: u128 = counts.iter().map(|&(_, total)| total.into()).sum();
-        let mut chances = self.count(metric.definition().independent, operations as f64);
+        let mut sample_size =
+            self.sample_size(metric.definition().independence_unit, operations as f64);
         if let Some(limit) = self.stale_limit
             && (metric, self.op) == (MetricName::StaleRate, OpLabel::READ)
         {
-            let scaled = chances
+            let scaled_size = sample_size
                 .min(self.effective_writes.unwrap_or(0.0))
                 .min(limit.windows)
                 / limit.rate;
-            chances = scaled.min(operations as f64 / self.weight()).max(chances);
+            sample_size = scaled_size
+                .min(operations as f64 / self.weight())
+                .max(sample_size);
         }
 
         if (metric, self.op) == (MetricName::ErrorRate, OpLabel::WRITE)
             && counts.iter().all(|&(errors, _)| errors.into() == 0)
         {
-            chances = chances.max(self.queue_observations);
+            sample_size = sample_size.max(self.queue_observations);
         }
-        let follows_writes = matches!(metric, MetricName::StaleRate | MetricName::Behind);
+        let is_write_driven = matches!(metric, MetricName::StaleRate | MetricName::Behind);
 
         // `as` saturates, so infinity becomes the greatest integer.
-        let mut share = sampled_share(counts, chances as u64)?;
+        let mut fraction = estimate_fraction(counts, sample_size as u64)?;
         if let Some(writes) = self.effective_writes
-            && follows_writes
+            && is_write_driven
         {
-            share = share.with_expected_events(writes);
+            fraction = fraction.with_expected_events(writes);
         }
         if self.weight() == 1.0 {
-            return Some(share);
+            return Some(fraction);
         }
 
         // Stale reads follow writes, and a sample may have far more than its share of such times.
-        let enrichment = if follows_writes { self.enrichment } else { 1.0 };
-        Some(share.with_effective_count((enrichment * operations as f64 / self.weight()) as u64))
+        let enrichment = if is_write_driven {
+            self.enrichment
+        } else {
+            1.0
+        };
+        Some(fraction.with_effective_count((enrichment * operations as f64 / self.weight()) as u64))
     }
 
     /// Estimates the mean number of events per operation, from the events and operations of each
     /// trial. A mean below 1 gets the interval of a share, because operations with several events
     /// are then rare.
-    pub(crate) fn sampled_mean<N: Copy + Into<u128>>(
+    pub(crate) fn estimate_mean<N: Copy + Into<u128>>(
         &self,
         metric: MetricName,
         counts: &[(N, u64)],
-    ) -> Option<SampledEstimate> {
+    ) -> Option<TrialEstimate> {
         let sums = per_trial(counts, |&(events, operations)| {
             (events.into() as f64, operations)
         });
-        let mean = sampled_ratio(&sums)?;
+        let mean = estimate_ratio(&sums)?;
 
-        let highest = match mean.estimate.interval {
+        let upper_bound = match mean.estimate.interval {
             Some((_, high)) => high,
             None => mean.estimate.value,
         };
-        if highest < 1.0 {
+        if upper_bound < 1.0 {
             let widen = |&(events, operations): &(N, u64)| (events.into(), u128::from(operations));
-            self.sampled_share(metric, &per_trial(counts, widen))
+            self.estimate_fraction(metric, &per_trial(counts, widen))
         } else {
             Some(mean)
         }
     }
 
-    /// The same as [`EffectiveSample::sampled_share`] without the deviations of the trials.
-    pub(crate) fn share(&self, metric: MetricName, counts: &[(u64, u64)]) -> Option<Estimate> {
-        self.sampled_share(metric, counts)
-            .map(|sampled| sampled.estimate)
+    /// The same as [`EffectiveSample::estimate_fraction`] without the deviations of the trials.
+    pub(crate) fn fraction(
+        &self,
+        metric: MetricName,
+        counts: &[(u64, u64)],
+    ) -> Option<IntervalEstimate> {
+        self.estimate_fraction(metric, counts)
+            .map(|fraction| fraction.estimate)
     }
 
     /// If anything was tested, the count is at least the number of trials, which are independent.
-    fn count(&self, independent: Independent, operations: f64) -> f64 {
-        let fault_windows = self.faults.unwrap_or(f64::INFINITY);
-        let effective = operations / self.weight();
+    fn sample_size(&self, unit: IndependenceUnit, operations: f64) -> f64 {
+        let fault_windows = self.fault_windows.unwrap_or(f64::INFINITY);
+        let simulated_ops = operations / self.weight();
 
-        let count = match independent {
-            Independent::Trials => self.trials,
-            Independent::Operations => (effective * self.idle_share).min(fault_windows),
-            Independent::Fetches => (self.fetches / self.weights.of_write()).min(fault_windows),
-            // Replicas may lack what a fault has blocked until the trial ends.
-            Independent::Writes if self.faults.is_some() && self.commits.is_finite() => self.trials,
-            Independent::Writes => {
-                let simulated = self.weights.simulated_writes(self.commits);
-                simulated.min(self.effective_writes.unwrap_or(f64::INFINITY))
+        let count = match unit {
+            IndependenceUnit::Trials => self.trials,
+            IndependenceUnit::Operations => (simulated_ops * self.idle_fraction).min(fault_windows),
+            IndependenceUnit::Fetches => {
+                (self.fetches / self.weights.write_weight()).min(fault_windows)
             }
-            Independent::Bursts => operations.min(self.bursts).min(fault_windows),
+            // Replicas may lack what a fault has blocked until the trial ends.
+            IndependenceUnit::Writes
+                if self.fault_windows.is_some() && self.commits.is_finite() =>
+            {
+                self.trials
+            }
+            IndependenceUnit::Writes => {
+                let simulated_writes = self.weights.simulated_writes(self.commits);
+                simulated_writes.min(self.effective_writes.unwrap_or(f64::INFINITY))
+            }
+            IndependenceUnit::Bursts => operations.min(self.burst_windows).min(fault_windows),
             // Trials without any change say nothing about changes.
-            Independent::Changes if self.commits == 0.0 => return 1.0,
+            IndependenceUnit::Changes if self.commits == 0.0 => return 1.0,
             // A flow also fails if an operation fails.
-            Independent::Changes => {
+            IndependenceUnit::Changes => {
                 let writes = self
-                    .count(Independent::Writes, operations)
-                    .min(self.episodes);
-                writes.min(self.count(Independent::Operations, operations))
+                    .sample_size(IndependenceUnit::Writes, operations)
+                    .min(self.lag_windows);
+                writes.min(self.sample_size(IndependenceUnit::Operations, operations))
             }
         };
-        count.min(effective).max(self.trials)
+        count.min(simulated_ops).max(self.trials)
     }
 }
 
@@ -447,32 +476,35 @@ fn simulated_seconds(case: &Case, weights: &TypicalWeights) -> f64 {
     case.duration.since(case.warmup).as_secs_f64() / weights.time.typical
 }
 
-fn count_fetches(tallies: &[&LocationTally]) -> f64 {
-    let fetches: u64 = tallies.iter().map(|tally| tally.origin_requests).sum();
+fn count_fetches(trial_counters: &[&LocationCounters]) -> f64 {
+    let fetches: u64 = trial_counters
+        .iter()
+        .map(|counters| counters.origin_requests)
+        .sum();
     fetches as f64
 }
 
-pub(crate) fn lowest_idle_share(outcome: &CaseTrials) -> f64 {
-    outcome
+pub(crate) fn min_idle_fraction(trials: &CaseTrials) -> f64 {
+    trials
         .case
         .limited_stations()
-        .filter_map(|(station, _)| idle_share(&outcome.station_tallies(station)))
+        .filter_map(|(station, _)| idle_fraction(&trials.station_counters(station)))
         .fold(1.0, f64::min)
 }
 
 /// The share of requests that find a free server; `None` without requests.
-fn idle_share(tallies: &[&StationTally]) -> Option<f64> {
-    let mut served_at_once = 0;
+fn idle_fraction(trial_counters: &[&StationCounters]) -> Option<f64> {
+    let mut served_immediately = 0;
     let mut requests = 0;
-    for tally in tallies {
-        served_at_once += tally.waits.count_up_to(0);
-        requests += tally.waits.count() + tally.refused;
+    for counters in trial_counters {
+        served_immediately += counters.waits.count_up_to(0);
+        requests += counters.waits.count() + counters.refused;
     }
 
     if requests == 0 {
         return None;
     }
-    Some(served_at_once as f64 / requests as f64)
+    Some(served_immediately as f64 / requests as f64)
 }
 
 /// The measured time divided by the time whose writes one failover may lose by chance.
@@ -496,9 +528,11 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
             }
         );
         match fault.schedule {
-            Schedule::Always if is_lossy => burst += measured,
-            Schedule::At { from, until } if is_lossy => burst += until.min(Time::END).since(from),
-            Schedule::Drawn { .. } if namespace.policy.wipes_backups() => return 1.0,
+            FaultSchedule::Always if is_lossy => burst += measured,
+            FaultSchedule::At { from, until } if is_lossy => {
+                burst += until.min(Time::END).since(from)
+            }
+            FaultSchedule::Random { .. } if namespace.policy.wipes_backups() => return 1.0,
             _ => {}
         }
     }
@@ -511,21 +545,21 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
 /// In a log, the lag is a state, and makes all flows fail while it is high. So such episodes count
 /// as random faults do in [`fault_windows`].
 fn lag_windows(case: &Case, flow: &Flow) -> f64 {
-    let mut compared = Vec::new();
+    let mut namespaces = Vec::new();
     for (index, step) in flow.steps.iter().enumerate() {
         if let Some(requirement) = step.requirement
             && case.compared_keys(flow, index).is_some()
         {
-            compared.extend([flow.steps[requirement.step].namespace, step.namespace]);
+            namespaces.extend([flow.steps[requirement.step].namespace, step.namespace]);
         }
     }
-    compared.sort_unstable();
-    compared.dedup();
+    namespaces.sort_unstable();
+    namespaces.dedup();
 
-    let lags = compared
+    let lags = namespaces
         .into_iter()
         .flat_map(|index| ordered_lags(case, index));
-    match lags.map(LagCycles::episode).max() {
+    match lags.map(LagCycles::episode_duration).max() {
         None | Some(Duration::ZERO) => f64::INFINITY,
         Some(episode) => case.duration.since(case.warmup).as_secs_f64() / episode.as_secs_f64(),
     }
@@ -540,7 +574,7 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
 fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
     let mut mean_durations = Vec::new();
     for (_, fault) in case.faults_affecting(namespace) {
-        if let Schedule::Drawn { rate, duration } = &fault.schedule
+        if let FaultSchedule::Random { rate, duration } = &fault.schedule
             && rate.as_per_second() > 0.0
         {
             mean_durations.push(duration.length_biased_mean(case.duration.since(Time::ZERO)));
@@ -559,14 +593,14 @@ fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
 fn ordered_lags(case: &Case, index: NamespaceIx) -> Vec<&Dist<Duration>> {
     let policy = &case.namespaces[index].policy;
     let mut lags = Vec::new();
-    if let Some(of_replicas) = policy.lags()
+    if let Some(replica_lags) = policy.lags()
         && policy.keeps_message_order()
     {
-        lags.extend(of_replicas.distributions());
+        lags.extend(replica_lags.distributions());
     }
 
-    let ordered = case.streams_into(index).filter(|stream| !stream.unordered);
-    lags.extend(ordered.filter_map(|stream| stream.lag.as_ref()));
+    let ordered_streams = case.streams_into(index).filter(|stream| !stream.unordered);
+    lags.extend(ordered_streams.filter_map(|stream| stream.lag.as_ref()));
     lags
 }
 
@@ -576,10 +610,10 @@ fn ordered_lags(case: &Case, index: NamespaceIx) -> Vec<&Dist<Duration>> {
 fn lag_spike_rate(case: &Case, index: NamespaceIx) -> f64 {
     const MAX_PROBABILITY: f64 = 0.005;
 
-    let ttls = case.namespaces[index]
+    let ttl_tiers = case.namespaces[index]
         .tiers()
         .filter(|tier| tier.purge.is_none());
-    let cached: f64 = ttls
+    let cache_nanos: f64 = ttl_tiers
         .map(|tier| tier.lifetimes().mean_until_renewal().as_nanos() as f64)
         .sum();
 
@@ -588,7 +622,7 @@ fn lag_spike_rate(case: &Case, index: NamespaceIx) -> f64 {
         let spike = lag.discretized().into_iter().find(|point| {
             probability += point.probability;
             tail_mean += point.probability * point.value;
-            2.0 * tail_mean > lag.mean() + cached
+            2.0 * tail_mean > lag.mean() + cache_nanos
         })?;
         (probability <= MAX_PROBABILITY).then(|| 1e9 * probability / spike.value)
     };

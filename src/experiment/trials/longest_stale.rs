@@ -1,61 +1,65 @@
 //! The longest time for which an old value could be read, from all that the trials saw.
 
 use edgelag_base::{Duration, NamespaceIx};
-use edgelag_model::case::{Case, Namespace, Tail};
+use edgelag_model::case::{Case, Namespace, TailAssumption};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, StaleTimes, WeightSums};
+use edgelag_sim::counters::{LocationCounters, StaleTimes, WeightSums};
 use edgelag_stats::KaplanMeier;
 
 use super::case_trials::{CaseTrials, per_trial};
 
 /// The maximum of `staleness`.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct LongestStale {
+pub(crate) struct MaxStaleness {
     pub(crate) nanos: u64,
     /// The longest time that the scenario allows; [`Duration::MAX`] if nothing limits it.
     pub(crate) bound: Duration,
     /// Whether old values outlived the trials, so that the followed writes are no fair sample.
-    is_cut_short: bool,
+    is_censored: bool,
     /// How often a typical followed write was counted; 1 without a sample.
     pub(crate) weight: f64,
 }
 
-impl LongestStale {
+impl MaxStaleness {
     /// At any location.
-    pub(crate) fn anywhere(outcome: &CaseTrials, index: NamespaceIx) -> LongestStale {
-        let case = outcome.case;
-        let tallies = outcome.namespace_tallies(index.index());
-        let all = per_trial(&tallies, |tally| &tally.all);
+    pub(crate) fn for_namespace(trials: &CaseTrials, index: NamespaceIx) -> MaxStaleness {
+        let case = trials.case;
+        let trial_counters = trials.namespace_counters(index.index());
+        let totals = per_trial(&trial_counters, |counters| &counters.all);
 
-        let mut evidence = Evidence::new(&case.namespaces[index], &all);
-        for tally in &tallies {
-            let threshold = tally.thresholds.later.max().unwrap_or(0);
-            evidence.ended = evidence.ended.max(threshold);
+        let mut evidence = Evidence::new(&case.namespaces[index], &totals);
+        for counters in &trial_counters {
+            let time_to_visibility = counters.thresholds.later.max().unwrap_or(0);
+            evidence.ended = evidence.ended.max(time_to_visibility);
         }
 
-        let tail = Tail::for_month(case, index, outcome.longest_queue_wait());
-        let is_cut_short = evidence.is_cut_short(case);
-        LongestStale {
-            nanos: evidence.longest(is_cut_short),
+        let tail = TailAssumption::for_month(case, index, trials.longest_queue_wait());
+        let is_censored = evidence.is_censored(case);
+        MaxStaleness {
+            nanos: evidence.longest(is_censored),
             bound: case.staleness_bound(index, tail),
-            is_cut_short,
-            weight: WeightSums::typical(tallies.iter().map(|tally| tally.followed_weights)),
+            is_censored,
+            weight: WeightSums::typical(
+                trial_counters
+                    .iter()
+                    .map(|counters| counters.followed_weights),
+            ),
         }
     }
 
     /// At one location, if `self` is the overall maximum.
-    pub(crate) fn at(
+    pub(crate) fn at_location(
         self,
         case: &Case,
         namespace: &Namespace,
-        tallies: &[&LocationTally],
-    ) -> LongestStale {
+        trial_counters: &[&LocationCounters],
+    ) -> MaxStaleness {
         // A location has fewer observations, so by chance they may look as if they were cut short.
-        let evidence = Evidence::new(namespace, tallies);
-        let is_cut_short = self.is_cut_short && evidence.is_cut_short(case);
-        LongestStale {
-            nanos: evidence.longest(is_cut_short),
-            is_cut_short,
+        let evidence = Evidence::new(namespace, trial_counters);
+        let is_censored = self.is_censored && evidence.is_censored(case);
+        MaxStaleness {
+            nanos: evidence.longest(is_censored),
+            is_censored,
             ..self
         }
     }
@@ -64,10 +68,10 @@ impl LongestStale {
     pub(crate) fn in_phase(
         self,
         namespace: &Namespace,
-        tallies: &[&LocationTally],
-    ) -> LongestStale {
-        LongestStale {
-            nanos: Evidence::new(namespace, tallies).seen(),
+        trial_counters: &[&LocationCounters],
+    ) -> MaxStaleness {
+        MaxStaleness {
+            nanos: Evidence::new(namespace, trial_counters).max_observed(),
             ..self
         }
     }
@@ -75,10 +79,10 @@ impl LongestStale {
     /// The distribution of the times of followed writes, if `self` is their maximum.
     pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> KaplanMeier {
         let distribution = KaplanMeier::new(&per_trial(trials, |times| &times.sample), self.weight);
-        if self.is_cut_short {
+        if self.is_censored {
             distribution
         } else {
-            distribution.with_hidden_ending_at(self.nanos)
+            distribution.impute_unresolved(self.nanos)
         }
     }
 }
@@ -91,49 +95,49 @@ struct Evidence {
     /// A time whose end was seen.
     ended: u64,
     /// The age of an old value at the end of the trial.
-    outliving: u64,
+    at_trial_end: u64,
     /// How long such a value would last without further traffic.
     projected: u64,
 }
 
 impl Evidence {
-    fn new(namespace: &Namespace, tallies: &[&LocationTally]) -> Evidence {
+    fn new(namespace: &Namespace, trial_counters: &[&LocationCounters]) -> Evidence {
         let mut evidence = Evidence::default();
-        for tally in tallies {
-            let times = &tally.stale_times;
-            evidence.read = evidence.read.max(oldest_read(namespace, tally));
+        for counters in trial_counters {
+            let times = &counters.stale_times;
+            evidence.read = evidence.read.max(max_read_staleness(namespace, counters));
             evidence.ended = evidence.ended.max(times.sample.ended.max());
-            evidence.outliving = evidence.outliving.max(times.oldest_at_end);
+            evidence.at_trial_end = evidence.at_trial_end.max(times.oldest_at_end);
             evidence.projected = evidence.projected.max(times.projected);
         }
         evidence
     }
 
-    fn seen(&self) -> u64 {
-        self.read.max(self.ended).max(self.outliving)
+    fn max_observed(&self) -> u64 {
+        self.read.max(self.ended).max(self.at_trial_end)
     }
 
     /// Whether longer trials may show much longer times.
     ///
     /// Old values of the last writes nearly always outlive a trial. That matters only if they would
     /// not end like the earlier ones did.
-    fn is_cut_short(&self, case: &Case) -> bool {
+    fn is_censored(&self, case: &Case) -> bool {
         // Faults end with the trial, so the projection of such a value says nothing.
-        let outlasts_all_others = self.outliving > self.ended;
-        let would_last_longer = is_clearly_longer(self.projected, self.seen());
+        let outlasts_all_others = self.at_trial_end > self.ended;
+        let would_last_longer = is_clearly_longer(self.projected, self.max_observed());
 
         // Nothing tells when the old value of a write that was not followed ends.
-        let is_read_to_the_end = is_clearly_longer(self.read, self.ended)
+        let has_long_untracked_staleness = is_clearly_longer(self.read, self.ended)
             && self.read as f64 / 1e9 > case.duration.as_secs_f64() / 2.0;
 
-        outlasts_all_others || would_last_longer || is_read_to_the_end
+        outlasts_all_others || would_last_longer || has_long_untracked_staleness
     }
 
-    fn longest(&self, is_cut_short: bool) -> u64 {
-        if is_cut_short {
-            self.seen()
+    fn longest(&self, is_censored: bool) -> u64 {
+        if is_censored {
+            self.max_observed()
         } else {
-            self.seen().max(self.projected)
+            self.max_observed().max(self.projected)
         }
     }
 }
@@ -144,13 +148,13 @@ fn is_clearly_longer(nanos: u64, other: u64) -> bool {
 }
 
 /// The greatest age of a stale read, of a stale get of an update, or of a stale probe.
-fn oldest_read(namespace: &Namespace, tally: &LocationTally) -> u64 {
+fn max_read_staleness(namespace: &Namespace, counters: &LocationCounters) -> u64 {
     let mut oldest = 0;
     for op in [OpKind::Read, OpKind::Update] {
-        oldest = oldest.max(tally.op(op).checked.max_overdue);
+        oldest = oldest.max(counters.op(op).checked.max_overdue);
     }
 
-    for (delay, probes) in namespace.visibility.delays.iter().zip(&tally.probes) {
+    for (delay, probes) in namespace.visibility.delays.iter().zip(&counters.probes) {
         if probes.iter().any(|fresh| fresh.hits < fresh.of) {
             oldest = oldest.max(delay.as_nanos());
         }

@@ -10,9 +10,9 @@ mod saved;
 
 pub use case_trials::CaseTrials;
 pub use case_trials::per_trial;
-pub(crate) use effective_sample::{EffectiveSample, lowest_idle_share};
+pub(crate) use effective_sample::{EffectiveSample, min_idle_fraction};
 pub(crate) use flow_changes::changes_per_trial;
-pub(crate) use longest_stale::LongestStale;
-pub use plan::{Plan, TrialId};
-pub use running::{RunError, each_trial};
+pub(crate) use longest_stale::MaxStaleness;
+pub use plan::{TrialId, TrialPlan};
+pub use running::{RunError, for_each_trial};
 pub use saved::{CaseId, DecodedTrial, decode, encode, matches_case};

@@ -5,7 +5,7 @@ use edgelag_sim::Execution;
 
 /// Cases, and how their trials are simulated.
 #[derive(Clone, Copy, Debug)]
-pub struct Plan<'a> {
+pub struct TrialPlan<'a> {
     /// The points of a sweep or the variants, or a single case.
     pub cases: &'a [Case],
     /// How trials are simulated; results do not depend on it.
@@ -21,9 +21,9 @@ pub struct TrialId {
     pub trial: u32,
 }
 
-impl Plan<'_> {
+impl TrialPlan<'_> {
     /// The trials of the first round, ordered by case.
-    pub fn jobs(&self) -> impl Iterator<Item = TrialId> {
+    pub fn first_round(&self) -> impl Iterator<Item = TrialId> {
         self.cases.iter().enumerate().flat_map(|(position, case)| {
             (0..case.rounds.first()).map(move |trial| TrialId {
                 case: position,

@@ -6,10 +6,10 @@ use thiserror::Error;
 
 use edgelag_base::parallel::{self, Pool, ThreadError};
 use edgelag_model::case::Case;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, OnProgress, Overrun, TrialError, run_trial};
 
-use super::plan::{Plan, TrialId};
+use super::plan::{TrialId, TrialPlan};
 use super::saved::empty_trial;
 
 /// An error that prevents a run.
@@ -28,12 +28,12 @@ pub enum RunError {
 ///
 /// # Errors
 /// If threads cannot be started, or a trial exceeds a limit.
-pub fn each_trial(
-    plan: &Plan,
+pub fn for_each_trial(
+    plan: &TrialPlan,
     jobs: &[TrialId],
     threads: usize,
     on_progress: &OnProgress,
-    on_finished: &(dyn Fn(TrialId, Observations) + Sync),
+    on_finished: &(dyn Fn(TrialId, TrialResult) + Sync),
 ) -> Result<(), RunError> {
     let pool = Pool::new(threads)?;
 
@@ -49,15 +49,15 @@ pub fn each_trial(
             let on_progress = |done| on_progress(done) && !first_overrun.cancels(job);
 
             match run_job(case, job.trial, plan.execution, threads, &on_progress) {
-                Ok(observations) => on_finished(job, observations),
+                Ok(result) => on_finished(job, result),
                 Err(TrialError::Canceled) => {}
-                Err(TrialError::Overrun(overrun)) => match overrun.overloaded() {
+                Err(TrialError::Overrun(overrun)) => match overrun.overloaded_resource() {
                     // The backlog of an incident might drain, but must not abort other cases.
                     stopped_by @ Some(_) if plan.cases.len() > 1 || case.incidents().is_empty() => {
                         let empty = empty_trial(case);
                         on_finished(
                             job,
-                            Observations {
+                            TrialResult {
                                 stopped_by,
                                 ..empty
                             },
@@ -84,7 +84,10 @@ struct FirstOverrun(Mutex<Option<(TrialId, Box<Overrun>)>>);
 impl FirstOverrun {
     fn record(&self, job: TrialId, overrun: Box<Overrun>) {
         let mut first = self.lock();
-        if first.as_ref().is_none_or(|(failed, _)| job < *failed) {
+        if first
+            .as_ref()
+            .is_none_or(|(failed_job, _)| job < *failed_job)
+        {
             *first = Some((job, overrun));
         }
     }
@@ -92,7 +95,7 @@ impl FirstOverrun {
     fn cancels(&self, job: TrialId) -> bool {
         self.lock()
             .as_ref()
-            .is_some_and(|(failed, _)| *failed <= job)
+            .is_some_and(|(failed_job, _)| *failed_job <= job)
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<(TrialId, Box<Overrun>)>> {
@@ -116,7 +119,7 @@ fn run_job(
     execution: Execution,
     threads: usize,
     on_progress: &OnProgress,
-) -> Result<Observations, TrialError> {
+) -> Result<TrialResult, TrialError> {
     let _context = PanicContext { case, trial };
     if !on_progress(0.0) {
         return Err(TrialError::Canceled);

@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 
 use edgelag_model::case::{Case, TimeGrid};
 use edgelag_scenario::{ContentHash, Scenario};
-use edgelag_sim::counters::{FlowTally, Observations, Segmented, StationTally};
+use edgelag_sim::counters::{FlowCounters, Segmented, StationCounters, TrialResult};
 
 /// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
 /// equal ids give equal trials.
@@ -24,7 +24,7 @@ impl CaseId {
         let Some(search) = &scenario.search else {
             let positions = 0..scenario.cases.len();
             return positions
-                .map(|it| CaseId::new(scenario.content, it))
+                .map(|position| CaseId::new(scenario.content, position))
                 .collect();
         };
 
@@ -62,8 +62,8 @@ const COMPRESSION_LEVEL: Compression = Compression::fast();
 ///
 /// # Panics
 /// Only by a bug: postcard can serialize every field of the record.
-pub fn encode(case: CaseId, trial: u32, observations: &Observations) -> Vec<u8> {
-    let bytes = observations.to_bytes();
+pub fn encode(case: CaseId, trial: u32, result: &TrialResult) -> Vec<u8> {
+    let bytes = result.to_bytes();
     let mut packed = Vec::new();
     DeflateEncoder::new(bytes.as_slice(), COMPRESSION_LEVEL)
         .read_to_end(&mut packed)
@@ -80,24 +80,24 @@ pub fn encode(case: CaseId, trial: u32, observations: &Observations) -> Vec<u8> 
 
 /// Whether the dimensions of a trial from a file match its case; otherwise results cannot be
 /// computed.
-pub fn matches_case(observations: &Observations, case: &Case) -> bool {
-    observations.is_compatible_with(&empty_trial(case), case.faults.len())
+pub fn matches_case(result: &TrialResult, case: &Case) -> bool {
+    result.is_compatible_with(&empty_trial(case), case.faults.len())
 }
 
 /// A trial with the dimensions of a case, in which nothing was counted.
-pub(super) fn empty_trial(case: &Case) -> Observations {
+pub(super) fn empty_trial(case: &Case) -> TrialResult {
     let grid = Arc::new(TimeGrid::new(case));
     let namespace = Segmented::for_namespace(case, &grid, std::iter::empty());
-    let station = StationTally::empty(case, &grid);
+    let station = StationCounters::empty(case, &grid);
     let links = if case.has_stations_or_links() {
         case.locations.len()
     } else {
         0
     };
 
-    Observations {
+    TrialResult {
         namespaces: vec![namespace; case.namespaces.len()],
-        flows: FlowTally::per_flow(case, &grid),
+        flows: FlowCounters::per_flow(case, &grid),
         stations: vec![station; case.stations.len()],
         egress: vec![Segmented::new(0, &grid); links],
         exposure: Segmented::new(0, &grid),
@@ -110,7 +110,7 @@ pub(super) fn empty_trial(case: &Case) -> Observations {
 }
 
 /// The size limit of an uncompressed trial in bytes.
-const MAX_BYTES: u64 = 1 << 30;
+const MAX_UNCOMPRESSED_BYTES: u64 = 1 << 30;
 
 /// What [`encode`] has saved.
 #[derive(Debug)]
@@ -118,24 +118,24 @@ pub struct DecodedTrial {
     pub case: CaseId,
     /// The number of the trial within its case.
     pub trial: u32,
-    pub observations: Observations,
+    pub result: TrialResult,
 }
 
 /// Deserializes a trial with its case and number; `None` if the data is invalid.
 pub fn decode(bytes: &[u8]) -> Option<DecodedTrial> {
     let record: SerializedTrial = postcard::from_bytes(bytes).ok()?;
 
-    let limit = record.length.min(MAX_BYTES);
+    let limit = record.length.min(MAX_UNCOMPRESSED_BYTES);
     let mut uncompressed = Vec::new();
     let mut decoder = DeflateDecoder::new(record.packed).take(limit + 1);
     if decoder.read_to_end(&mut uncompressed).ok()? as u64 > limit {
         return None;
     }
-    let observations = Observations::from_bytes(&uncompressed)?;
+    let result = TrialResult::from_bytes(&uncompressed)?;
 
     Some(DecodedTrial {
         case: record.case,
         trial: record.trial,
-        observations,
+        result,
     })
 }

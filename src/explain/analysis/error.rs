@@ -7,7 +7,7 @@ use edgelag_base::words::pluralize;
 use edgelag_scenario::text::{escape, nearest};
 
 /// The most names that a help lists.
-const MAX_LISTED: usize = 20;
+const MAX_LISTED_NAMES: usize = 20;
 
 edgelag_base::named! {
     /// What a name in a query refers to.
@@ -148,7 +148,7 @@ impl WhyError {
                 known,
                 ..
             } if known.is_empty() => "no client of this scenario has `steps`",
-            WhyError::UnknownName { name, known, .. } => return Some(similar_or_all(name, known)),
+            WhyError::UnknownName { name, known, .. } => return Some(suggest_names(name, known)),
             WhyError::OpenPlacement => "run the scenario first, and then pass its results folder",
             WhyError::AmbiguousKey { .. } => "select one of them with --namespace",
             WhyError::InvalidTime {
@@ -179,15 +179,20 @@ impl WhyError {
     }
 }
 
-fn similar_or_all(name: &str, known: &[String]) -> String {
+fn suggest_names(name: &str, known: &[String]) -> String {
     let known: Vec<&str> = known.iter().map(String::as_str).collect();
-    if let Some(similar) = nearest(name, &known) {
-        return format!("did you mean `{}`?", escape(similar));
+    if let Some(suggestion) = nearest(name, &known) {
+        return format!("did you mean `{}`?", escape(suggestion));
     }
 
-    let listed: Vec<String> = known.iter().copied().take(MAX_LISTED).map(escape).collect();
-    match known.len() - listed.len() {
-        0 => format!("available: {}", listed.join(", ")),
-        more => format!("available: {} and {more} more", listed.join(", ")),
+    let names: Vec<String> = known
+        .iter()
+        .copied()
+        .take(MAX_LISTED_NAMES)
+        .map(escape)
+        .collect();
+    match known.len() - names.len() {
+        0 => format!("available: {}", names.join(", ")),
+        more => format!("available: {} and {more} more", names.join(", ")),
     }
 }

@@ -2,7 +2,7 @@
 
 use edgelag_model::case::Case;
 use edgelag_scenario::SingleCase;
-use edgelag_sim::{History, HypotheticalRead, Question, Record, ask, trace_key};
+use edgelag_sim::{History, HypotheticalRead, Record, WhatIfQuery, run_what_if, trace_key};
 
 use super::facts::ReadHistory;
 use super::selection::SelectedRead;
@@ -34,9 +34,9 @@ impl Explanation {
     /// If the history belongs to another trial.
     pub fn new(context: &TrialContext, history: &History, pick: SelectedRead) -> Explanation {
         let read = &history.records[pick.record];
-        let traced = trace_key(context.case, context.trial, read.namespace, read.key)
+        let replay = trace_key(context.case, context.trial, read.namespace, read.key)
             .expect("the trial of the history has finished");
-        let steps = &traced.trace.steps;
+        let steps = &replay.trace.steps;
 
         Explanation {
             pick,
@@ -51,17 +51,17 @@ pub(crate) fn probe_other_locations(
     read: &Record,
 ) -> Vec<HypotheticalRead> {
     let namespace = &context.case.namespaces[read.namespace];
-    let mut others = namespace.visibility.readers.clone();
-    others.retain(|&reader| reader != read.location);
-    if others.is_empty() {
+    let mut other_locations = namespace.visibility.readers.clone();
+    other_locations.retain(|&reader| reader != read.location);
+    if other_locations.is_empty() {
         return Vec::new();
     }
 
-    let question = Question {
+    let query = WhatIfQuery {
         namespace: read.namespace,
         key: read.key,
-        at: read.begun,
-        from: others,
+        at: read.started_at,
+        from: other_locations,
     };
-    ask(context.case, context.trial, question)
+    run_what_if(context.case, context.trial, query)
 }

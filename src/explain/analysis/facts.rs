@@ -2,16 +2,16 @@
 //! trial.
 
 use edgelag_base::{Duration, Time, Version};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::case::Case;
 use edgelag_scenario::SingleCase;
 use edgelag_sim::oracle::{Cause, ResponseSource};
-use edgelag_sim::{History, Record, Step, StepKind};
+use edgelag_sim::{History, Record, StepKind, TraceStep};
 
-use super::missed_write::{MissedWrite, RequiredReplies, keep_first};
+use super::missed_write::{MissedWrite, RequiredReplies, truncate_to_quorum};
 use super::numbers::VersionNumbers;
 use super::routing::ServingLocation;
-use super::timeline::{Holding, KeyTimeline, NodeId};
+use super::timeline::{HeldVersion, KeyTimeline, NodeId};
 use super::value_path::{ServedValue, ValuePath};
 
 /// The reconstructed events.
@@ -24,13 +24,13 @@ pub struct ReadHistory {
     /// The source of the response: cache, fetch or coalesced fetch.
     pub(crate) source: ResponseSource,
     /// The returned value.
-    pub(crate) snapshot: Snapshot,
+    pub(crate) response: ReadResponse,
     /// The cause of staleness.
     pub cause: Cause,
     /// The number of versions behind.
     pub behind: u32,
     /// The time between the commit of the first missed write and the start of the read.
-    pub(crate) overdue: Duration,
+    pub(crate) stale_by: Duration,
     /// The first missed write, or the one that a flow required.
     pub missed: MissedWrite,
     /// The newest version that was committed when the read started.
@@ -49,18 +49,18 @@ pub struct ReadHistory {
 
 /// The missed version, with the order in which to compare it.
 #[derive(Clone, Copy)]
-struct Miss<'a> {
+struct MissedVersion<'a> {
     numbers: &'a VersionNumbers,
     version: Version,
 }
 
 impl ReadHistory {
     /// Yields a node's copies of the missed write and of newer ones.
-    pub(crate) fn new_values_at(&self, node: NodeId) -> impl Iterator<Item = &Holding> {
+    pub(crate) fn new_values_at(&self, node: NodeId) -> impl Iterator<Item = &HeldVersion> {
         self.timeline.nodes[&node]
-            .holdings
+            .versions
             .iter()
-            .filter(|held| self.is_seen_by(held.version))
+            .filter(|held| self.reflects_missed_write(held.version))
     }
 
     /// Returns true if the missed write, or a newer one, reached every replica.
@@ -72,20 +72,20 @@ impl ReadHistory {
 
     /// Returns the last time before the response that a replica went back to an old value, as what
     /// it held before and after.
-    pub(crate) fn setback_at(&self, replica: NodeId) -> Option<&[Holding; 2]> {
+    pub(crate) fn last_rollback_at(&self, replica: NodeId) -> Option<&[HeldVersion; 2]> {
         self.timeline.nodes[&replica]
-            .holdings
+            .versions
             .array_windows()
             .rfind(|[before, after]| {
-                self.is_seen_by(before.version)
-                    && !self.is_seen_by(after.version)
-                    && after.since <= self.read.ended()
+                self.reflects_missed_write(before.version)
+                    && !self.reflects_missed_write(after.version)
+                    && after.since <= self.read.ended_at()
             })
     }
 
     /// Whether a read that returns this version does not miss the write.
-    pub(crate) fn is_seen_by(&self, returned: Version) -> bool {
-        self.numbers.sees(returned, self.missed.record.version())
+    pub(crate) fn reflects_missed_write(&self, version: Version) -> bool {
+        self.numbers.sees(version, self.missed.record.version())
     }
 
     /// Reconstructs a stale read of a history. `steps` is the trace of its key.
@@ -94,42 +94,42 @@ impl ReadHistory {
         single_case: &SingleCase,
         history: &History,
         read: &Record,
-        steps: &[Step],
+        steps: &[TraceStep],
     ) -> ReadHistory {
         let first_missed = read.staleness().expect("the read is stale").first_missed;
-        ReadHistory::for_missed(case, single_case, history, read, first_missed, steps)
+        ReadHistory::for_missed_write(case, single_case, history, read, first_missed, steps)
     }
 
     /// Reconstructs a stale read with respect to any of the writes that the read missed, given by
     /// the time of its commit.
-    pub(super) fn for_missed(
+    pub(super) fn for_missed_write(
         case: &Case,
         single_case: &SingleCase,
         history: &History,
         read: &Record,
-        commit: Time,
-        steps: &[Step],
+        committed_at: Time,
+        steps: &[TraceStep],
     ) -> ReadHistory {
-        let behind = read.behind();
+        let behind = read.versions_behind();
         let namespace = &case.namespaces[read.namespace];
-        let required = RequiredReplies::new(namespace, single_case);
-        let of_key = history.of_key(read.namespace, read.key);
+        let required_replies = RequiredReplies::new(namespace, single_case);
+        let key_ops = history.records_for_key(read.namespace, read.key);
 
         let timeline = KeyTimeline::new(namespace, steps);
         let value = find_served_value(read, steps);
         let served = ServingLocation::new(read, value.request, steps);
         let mut value_path = ValuePath::new(namespace, &served, value, steps, &timeline);
-        keep_first(
+        truncate_to_quorum(
             &mut value_path.responses,
             |response| response.replica,
-            required.responses,
+            required_replies.responses,
         );
 
-        let numbers = VersionNumbers::new(case, read.namespace, history, &of_key);
-        let mut missed = MissedWrite::find(&of_key, read, commit, &numbers, steps);
-        missed.find_acknowledgments(steps, required);
+        let numbers = VersionNumbers::new(case, read.namespace, history, &key_ops);
+        let mut missed = MissedWrite::find(&key_ops, read, committed_at, &numbers, steps);
+        missed.find_acknowledgments(steps, required_replies);
         missed.find_purges(steps, &value_path);
-        let miss = Miss {
+        let miss = MissedVersion {
             numbers: &numbers,
             version: missed.record.version(),
         };
@@ -145,42 +145,42 @@ impl ReadHistory {
 
             served,
             source: value.source,
-            snapshot: value.snapshot,
+            response: value.response,
             cause: read.cause().expect("the read is stale"),
             behind,
-            overdue: read.overdue().expect("the read is stale"),
+            stale_by: read.stale_by().expect("the read is stale"),
             missed,
-            newest: newest_before(read, behind, &of_key, miss),
+            newest: newest_before(read, behind, &key_ops, miss),
             replicas: replicas.collect(),
             value_path,
-            later_read: first_later_read(read, &of_key, miss),
+            later_read: first_later_read(read, &key_ops, miss),
             timeline,
             numbers,
         }
     }
 }
 
-pub(super) fn find_served_value(read: &Record, steps: &[Step]) -> ServedValue {
+pub(super) fn find_served_value(read: &Record, steps: &[TraceStep]) -> ServedValue {
     for step in steps {
-        if let StepKind::Answered {
+        if let StepKind::ReadCompleted {
             trace_id,
             location,
-            sub,
-            begun,
+            sub_cache: sub,
+            started_at: begun,
             source,
-            snapshot,
+            response: snapshot,
             ..
-        } = step.what
-            && step.at == read.ended()
-            && begun == read.begun
+        } = step.kind
+            && step.at == read.ended_at()
+            && begun == read.started_at
             && location == read.location
             && snapshot.version == read.version()
         {
             return ServedValue {
                 request: trace_id,
-                sub,
+                sub_cache: sub,
                 source,
-                snapshot,
+                response: snapshot,
             };
         }
     }
@@ -189,33 +189,35 @@ pub(super) fn find_served_value(read: &Record, steps: &[Step]) -> ServedValue {
 
 /// The newest version that had committed when a read began, which was `behind` by this many. It
 /// is at least the missed version.
-fn newest_before(read: &Record, behind: u32, of_key: &[&Record], miss: Miss) -> Version {
-    let number = |version: Version| miss.numbers.of(version);
-    let mut missed: Vec<&Record> = of_key.to_vec();
-    missed.retain(|write| {
-        write.committed().is_some_and(|time| time <= read.begun)
+fn newest_before(read: &Record, behind: u32, key_ops: &[&Record], miss: MissedVersion) -> Version {
+    let number = |version: Version| miss.numbers.get(version);
+    let mut missed_writes: Vec<&Record> = key_ops.to_vec();
+    missed_writes.retain(|write| {
+        write
+            .committed_at()
+            .is_some_and(|time| time <= read.started_at)
             && number(write.version()) > number(read.version())
     });
 
     // Others may have committed at the same instant, but after the response.
-    missed.sort_by_key(|write| write.committed());
-    missed.truncate(behind as usize);
+    missed_writes.sort_by_key(|write| write.committed_at());
+    missed_writes.truncate(behind as usize);
 
-    let newest = missed
+    let newest = missed_writes
         .iter()
         .map(|write| write.version())
-        .max_by_key(|&one| number(one));
+        .max_by_key(|&version| number(version));
     newest
         .filter(|&newest| number(newest) > number(miss.version))
         .unwrap_or(miss.version)
 }
 
-fn first_later_read(read: &Record, of_key: &[&Record], miss: Miss) -> Option<Record> {
-    of_key
+fn first_later_read(read: &Record, key_ops: &[&Record], miss: MissedVersion) -> Option<Record> {
+    key_ops
         .iter()
-        .filter(|record| !record.writes() && record.failure().is_none())
-        .filter(|record| record.location == read.location && record.begun > read.begun)
+        .filter(|record| !record.is_write() && record.failure().is_none())
+        .filter(|record| record.location == read.location && record.started_at > read.started_at)
         .filter(|record| miss.numbers.sees(record.version(), miss.version))
-        .min_by_key(|record| record.begun)
+        .min_by_key(|record| record.started_at)
         .map(|&&record| record)
 }

@@ -12,15 +12,15 @@ pub(crate) struct FailedRead {
     /// The read; its `failure` is set.
     pub(crate) read: Record,
     /// Whether it began at the time that was asked for.
-    pub(crate) is_requested: bool,
+    pub(crate) is_at_requested_time: bool,
     /// The number of selected reads that failed; of a sample, those that it stands for.
-    pub(crate) failed: u64,
+    pub(crate) failed_reads: u64,
     /// The number of selected reads, answered or not.
-    pub(crate) reads: u64,
+    pub(crate) total_reads: u64,
     /// The faults that were active while it waited.
     pub(crate) faults: Vec<ActiveFault>,
     /// The start of the next answered read of the key at the same location, if there is one.
-    pub(crate) next_answered: Option<Time>,
+    pub(crate) next_success_at: Option<Time>,
 }
 
 /// A period in which a fault was active.
@@ -42,50 +42,50 @@ impl FailedRead {
         selector: &ReadSelector,
         faults: &[FaultPeriod],
     ) -> Option<FailedRead> {
-        let mut failed = Vec::new();
-        let mut answered = Vec::new();
-        let mut all_failed = 0;
-        let mut reads = 0;
+        let mut failures = Vec::new();
+        let mut successes = Vec::new();
+        let mut failed_reads = 0;
+        let mut total_reads = 0;
         for (position, read) in history.records.iter().enumerate() {
             let weight = history.weight(position);
             if weight == 0 || !selector.covers(read) {
                 continue;
             }
 
-            reads += weight;
+            total_reads += weight;
             if read.failure().is_some() {
-                failed.push(read);
-                all_failed += weight;
+                failures.push(read);
+                failed_reads += weight;
             } else {
-                answered.push(read);
+                successes.push(read);
             }
         }
 
-        let middle = failed.get(failed.len() / 2)?;
-        let time = selector.at.unwrap_or(middle.begun);
-        let distance = |read: &Record| read.begun.since(time).max(time.since(read.begun));
-        let read = *failed.iter().min_by_key(|read| distance(read))?;
+        let middle = failures.get(failures.len() / 2)?;
+        let time = selector.at.unwrap_or(middle.started_at);
+        let distance = |read: &Record| read.started_at.since(time).max(time.since(read.started_at));
+        let read = *failures.iter().min_by_key(|read| distance(read))?;
 
-        let next_answered = answered
+        let next_success_at = successes
             .iter()
             .filter(|other| other.namespace == read.namespace && other.key == read.key)
-            .filter(|other| other.location == read.location && other.begun > read.begun)
-            .map(|other| other.begun)
+            .filter(|other| other.location == read.location && other.started_at > read.started_at)
+            .map(|other| other.started_at)
             .min();
 
         Some(FailedRead {
             read: *read,
-            is_requested: selector.at.is_some() && distance(read) <= TIME_TOLERANCE,
-            failed: all_failed,
-            reads,
-            faults: active_during(read, faults),
-            next_answered,
+            is_at_requested_time: selector.at.is_some() && distance(read) <= TIME_TOLERANCE,
+            failed_reads,
+            total_reads,
+            faults: faults_during(read, faults),
+            next_success_at,
         })
     }
 }
 
 /// The faults that were active while an operation waited.
-pub(super) fn active_during(read: &Record, periods: &[FaultPeriod]) -> Vec<ActiveFault> {
+pub(super) fn faults_during(operation: &Record, periods: &[FaultPeriod]) -> Vec<ActiveFault> {
     periods
         .iter()
         .map(|period| ActiveFault {
@@ -93,6 +93,6 @@ pub(super) fn active_during(read: &Record, periods: &[FaultPeriod]) -> Vec<Activ
             from: Time::ZERO + Duration::from_nanos(period.from),
             until: Time::ZERO + Duration::from_nanos(period.until),
         })
-        .filter(|active| active.from <= read.ended() && read.begun <= active.until)
+        .filter(|fault| fault.from <= operation.ended_at() && operation.started_at <= fault.until)
         .collect()
 }

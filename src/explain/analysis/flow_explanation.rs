@@ -8,7 +8,7 @@ use edgelag_sim::counters::FaultPeriod;
 use edgelag_sim::{FailedFlow, History, Record, trace_key_until};
 
 use super::facts::ReadHistory;
-use super::failed_read::{ActiveFault, active_during};
+use super::failed_read::{ActiveFault, faults_during};
 use super::flow_selection::SelectedFlow;
 use super::numbers::VersionNumbers;
 
@@ -47,14 +47,14 @@ pub struct DecisiveWrite {
     /// The write.
     pub(crate) record: Record,
     /// When it committed.
-    pub committed: Time,
+    pub committed_at: Time,
     /// Whether it is not the write of the change, but a later one that has committed first.
     pub(crate) has_overtaken: bool,
 }
 
 /// A trial that was recorded.
 #[derive(Clone, Copy)]
-pub(super) struct Evidence<'a> {
+pub(super) struct TrialRecording<'a> {
     pub(super) case: &'a Case,
     pub(super) single_case: &'a SingleCase,
     pub(super) trial: u32,
@@ -64,17 +64,17 @@ pub(super) struct Evidence<'a> {
     pub(super) until: Time,
 }
 
-impl Evidence<'_> {
+impl TrialRecording<'_> {
     /// Repeats the trial to find out why a stale read missed the write with this commit time.
-    pub(super) fn trace_miss(&self, read: &Record, committed: Time) -> ReadHistory {
-        let traced = trace_key_until(self.case, self.trial, read.namespace, read.key, self.until);
-        ReadHistory::for_missed(
+    pub(super) fn trace_miss(&self, read: &Record, committed_at: Time) -> ReadHistory {
+        let replay = trace_key_until(self.case, self.trial, read.namespace, read.key, self.until);
+        ReadHistory::for_missed_write(
             self.case,
             self.single_case,
             self.history,
             read,
-            committed,
-            &traced.trace.steps,
+            committed_at,
+            &replay.trace.steps,
         )
     }
 }
@@ -90,35 +90,35 @@ enum Candidates<'a> {
 
 impl FlowExplanation {
     /// Explains a selected flow. If a read of it is stale, repeats the trial to trace its key.
-    pub(super) fn new(evidence: Evidence, pick: SelectedFlow) -> FlowExplanation {
+    pub(super) fn new(recording: TrialRecording, pick: SelectedFlow) -> FlowExplanation {
         let flow = &pick.record;
         let last_step = flow.last_step();
-        let violated = if flow.cause == FlowFailure::Error {
+        let violated_requirement = if flow.cause == FlowFailure::Error {
             None
         } else {
-            evidence.case.flows[flow.flow].steps[last_step].requirement
+            recording.case.flows[flow.flow].steps[last_step].requirement
         };
-        let Some(requirement) = violated else {
+        let Some(requirement) = violated_requirement else {
             return FlowExplanation {
                 earlier: None,
-                last: StepFacts::new(evidence, flow, last_step, Candidates::Versions(&[])),
-                faults: active_during(flow.last(), evidence.faults),
+                last: StepFacts::new(recording, flow, last_step, Candidates::Versions(&[])),
+                faults: faults_during(flow.last(), recording.faults),
                 pick,
             };
         };
 
-        let seen = [flow.result_of(requirement.step).version()];
-        let (of_earlier, of_last) = match &flow.change {
+        let seen = [flow.last_attempt(requirement.step).version()];
+        let (earlier_candidates, last_candidates) = match &flow.change {
             // Both steps saw the same change.
             _ if flow.was_removed => (Candidates::Versions(&[]), Candidates::Versions(&[])),
             // Whichever commits first replaces the required version.
             Some(change) if flow.cause == FlowFailure::TooNew => (
-                Candidates::Versions(&change.of_earlier_key),
-                Candidates::VersionsOrLater(&change.of_last_key),
+                Candidates::Versions(&change.earlier_key),
+                Candidates::VersionsOrLater(&change.last_key),
             ),
             Some(change) => (
-                Candidates::Versions(&change.of_earlier_key),
-                Candidates::Versions(&change.of_last_key),
+                Candidates::Versions(&change.earlier_key),
+                Candidates::Versions(&change.last_key),
             ),
             None if flow.cause == FlowFailure::TooNew => {
                 let newer = Candidates::NewerThan(seen[0]);
@@ -126,12 +126,12 @@ impl FlowExplanation {
             }
             None => (Candidates::Versions(&seen), Candidates::Versions(&seen)),
         };
-        let mut earlier = StepFacts::new(evidence, flow, requirement.step, of_earlier);
-        let mut last = StepFacts::new(evidence, flow, last_step, of_last);
+        let mut earlier = StepFacts::new(recording, flow, requirement.step, earlier_candidates);
+        let mut last = StepFacts::new(recording, flow, last_step, last_candidates);
 
         match flow.cause {
-            FlowFailure::TooNew => earlier.explain_staleness(evidence),
-            _ => last.explain_staleness(evidence),
+            FlowFailure::TooNew => earlier.explain_staleness(recording),
+            _ => last.explain_staleness(recording),
         }
         FlowExplanation {
             pick,
@@ -161,34 +161,36 @@ impl FlowExplanation {
     }
 
     /// The one of [`FlowExplanation::steps`] with this position, if any.
-    pub(crate) fn of_step(&self, step: usize) -> Option<&StepFacts> {
+    pub(crate) fn step_facts(&self, step: usize) -> Option<&StepFacts> {
         self.steps().find(|facts| facts.step == step)
     }
 }
 
 impl StepFacts {
     fn new(
-        evidence: Evidence,
+        recording: TrialRecording,
         flow: &FailedFlow,
         step: usize,
         candidates: Candidates,
     ) -> StepFacts {
-        let operation = *flow.result_of(step);
-        let of_key = evidence.history.of_key(operation.namespace, operation.key);
+        let operation = *flow.last_attempt(step);
+        let key_ops = recording
+            .history
+            .records_for_key(operation.namespace, operation.key);
         let numbers = VersionNumbers::new(
-            evidence.case,
+            recording.case,
             operation.namespace,
-            evidence.history,
-            &of_key,
+            recording.history,
+            &key_ops,
         );
 
         let mut writes = Vec::new();
-        for &record in of_key {
-            let Some(committed) = record.committed() else {
+        for &record in key_ops {
+            let Some(committed_at) = record.committed_at() else {
                 continue;
             };
             let is_same = |other: &Version| other.number() == record.version().number();
-            let is_newer = |other: &Version| numbers.of(record.version()) > numbers.of(*other);
+            let is_newer = |other: &Version| numbers.get(record.version()) > numbers.get(*other);
 
             let has_overtaken = match candidates {
                 Candidates::Versions(all) | Candidates::VersionsOrLater(all)
@@ -196,13 +198,15 @@ impl StepFacts {
                 {
                     false
                 }
-                Candidates::VersionsOrLater(all) if all.first().is_some_and(is_newer) => true,
+                Candidates::VersionsOrLater(versions) if versions.first().is_some_and(is_newer) => {
+                    true
+                }
                 Candidates::NewerThan(seen) if is_newer(&seen) => false,
                 _ => continue,
             };
             writes.push(DecisiveWrite {
                 record,
-                committed,
+                committed_at,
                 has_overtaken,
             });
         }
@@ -213,25 +217,28 @@ impl StepFacts {
             numbers,
             write: writes
                 .into_iter()
-                .min_by_key(|write| (write.committed, write.has_overtaken)),
+                .min_by_key(|write| (write.committed_at, write.has_overtaken)),
             stale: None,
         }
     }
 
     /// Whether a version of its key is that of the decisive write, or newer.
     pub fn is_new(&self, version: Version) -> bool {
-        let number = self.numbers.of(version);
+        let number = self.numbers.get(version);
         self.write
-            .is_some_and(|write| number >= self.numbers.of(write.record.version()))
+            .is_some_and(|write| number >= self.numbers.get(write.record.version()))
     }
 
-    fn explain_staleness(&mut self, evidence: Evidence) {
+    fn explain_staleness(&mut self, recording: TrialRecording) {
         let read = &self.operation;
         let Some(write) = self.write else { return };
-        if read.overdue().is_none() || write.committed > read.begun || self.is_new(read.version()) {
+        if read.stale_by().is_none()
+            || write.committed_at > read.started_at
+            || self.is_new(read.version())
+        {
             return;
         }
 
-        self.stale = Some(evidence.trace_miss(read, write.committed));
+        self.stale = Some(recording.trace_miss(read, write.committed_at));
     }
 }

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use edgelag_base::{Duration, FlowIx};
 use edgelag_model::case::FlowFailure;
 use edgelag_sim::FailedFlow;
-use edgelag_sim::counters::{FlowTally, Segmented};
+use edgelag_sim::counters::{FlowCounters, Segmented};
 
 use super::selection::{ReadSelector, weighted_median};
 
@@ -17,49 +17,55 @@ pub struct SelectedFlow {
     /// Whether it began nearest to a requested time. Otherwise it is typical of its cause.
     pub(crate) is_nearest: bool,
     /// The number of flows that it was selected from; of a sample, those that it stands for.
-    pub among: u64,
+    pub candidate_count: u64,
 }
 
 /// The client with the greatest share of failed flows; `None` if none failed.
-pub(super) fn most_failed(tallies: &[Segmented<FlowTally>]) -> Option<FlowIx> {
-    let mut shares = Vec::new();
-    for (position, tally) in tallies.iter().enumerate() {
-        let outcomes = tally.outcomes();
-        if outcomes.all_failed() > 0 {
-            let share = outcomes.all_failed() as f64 / outcomes.count() as f64;
-            shares.push((FlowIx::from_position(position), share));
+pub(super) fn worst_flow(flow_counters: &[Segmented<FlowCounters>]) -> Option<FlowIx> {
+    let mut failure_rates = Vec::new();
+    for (position, counters) in flow_counters.iter().enumerate() {
+        let outcomes = counters.outcomes();
+        if outcomes.total_failed() > 0 {
+            let rate = outcomes.total_failed() as f64 / outcomes.count() as f64;
+            failure_rates.push((FlowIx::from_position(position), rate));
         }
     }
 
-    let worst = shares.into_iter().max_by(|(_, a), (_, b)| a.total_cmp(b));
+    let worst = failure_rates
+        .into_iter()
+        .max_by(|(_, a), (_, b)| a.total_cmp(b));
     worst.map(|(flow, _)| flow)
 }
 
 /// Picks the failed flow that illustrates a trial's headline, or returns `None` if none failed.
 pub fn pick_typical_flow(
-    failed: &[FailedFlow],
-    tallies: &[Segmented<FlowTally>],
+    failures: &[FailedFlow],
+    flow_counters: &[Segmented<FlowCounters>],
 ) -> Option<FailedFlow> {
-    let picks = pick_flows(failed, most_failed(tallies)?, &ReadSelector::default());
+    let picks = pick_flows(
+        failures,
+        worst_flow(flow_counters)?,
+        &ReadSelector::default(),
+    );
     picks.into_iter().next().map(|pick| pick.record)
 }
 
 /// Selects from the failed flows of a client: the one nearest to the time of `selector`, or else a
 /// typical one for each cause, the most frequent cause first.
 pub(super) fn pick_flows(
-    failed: &[FailedFlow],
+    failures: &[FailedFlow],
     client: FlowIx,
     selector: &ReadSelector,
 ) -> Vec<SelectedFlow> {
-    let mut matching: Vec<&FailedFlow> = failed
+    let mut candidates: Vec<&FailedFlow> = failures
         .iter()
-        .filter(|flow| flow.flow == client && flow.weight > 0 && is_covered(flow, selector))
+        .filter(|flow| flow.flow == client && flow.weight > 0 && matches_selector(flow, selector))
         .collect();
 
     if let Some(time) = selector.at {
-        let nearest = matching.iter().min_by_key(|flow| {
-            let begun = flow.first().begun;
-            begun.since(time).max(time.since(begun))
+        let nearest = candidates.iter().min_by_key(|flow| {
+            let started_at = flow.first().started_at;
+            started_at.since(time).max(time.since(started_at))
         });
         let Some(&nearest) = nearest else {
             return Vec::new();
@@ -67,37 +73,37 @@ pub(super) fn pick_flows(
         return vec![SelectedFlow {
             record: nearest.clone(),
             is_nearest: true,
-            among: matching.iter().map(|flow| flow.weight).sum(),
+            candidate_count: candidates.iter().map(|flow| flow.weight).sum(),
         }];
     }
 
-    matching.sort_by_key(|flow| lateness(flow));
+    candidates.sort_by_key(|flow| lateness(flow));
     let mut picks = Vec::new();
     for cause in FlowFailure::ALL {
-        let mut with_cause = matching.clone();
+        let mut with_cause = candidates.clone();
         with_cause.retain(|flow| flow.cause == cause);
         if !with_cause.is_empty() {
             let weights = with_cause.iter().map(|flow| flow.weight);
             picks.push(SelectedFlow {
                 record: with_cause[weighted_median(weights.clone())].clone(),
                 is_nearest: false,
-                among: weights.sum(),
+                candidate_count: weights.sum(),
             });
         }
     }
-    picks.sort_by_key(|pick| Reverse(pick.among));
+    picks.sort_by_key(|pick| Reverse(pick.candidate_count));
     picks
 }
 
 /// Whether one of the steps of a flow has the selected namespace, location and key.
-fn is_covered(flow: &FailedFlow, selector: &ReadSelector) -> bool {
+fn matches_selector(flow: &FailedFlow, selector: &ReadSelector) -> bool {
     flow.attempts
         .iter()
         .flatten()
-        .any(|operation| selector.has_subject_of(operation))
+        .any(|operation| selector.matches_filters(operation))
 }
 
 /// For how long the version had been replaced that a flow needed, or else that it got.
 fn lateness(flow: &FailedFlow) -> Option<Duration> {
-    flow.keep_needed.or_else(|| flow.last().overdue())
+    flow.required_retention.or_else(|| flow.last().stale_by())
 }

@@ -4,7 +4,7 @@ use edgelag_base::NamespaceIx;
 use edgelag_model::case::{Case, MetricKey, MetricName, Threshold};
 
 /// Returns true if a metric measures reads that miss a write.
-pub(crate) fn measures_old_values(name: MetricName) -> bool {
+pub(crate) fn measures_staleness(name: MetricName) -> bool {
     matches!(
         name,
         MetricName::StaleRate
@@ -24,7 +24,7 @@ pub(crate) fn measures_lost_updates(name: MetricName) -> bool {
 /// Returns true if this rate of lost updates in a namespace matters more than any stale reads.
 pub(crate) fn leads_with_lost_updates(case: &Case, namespace: &str, rate: f64) -> bool {
     let is_violated = |threshold: &Threshold| {
-        let selection = &threshold.selection;
+        let selection = &threshold.selector;
         selection
             .namespace
             .as_ref()
@@ -35,18 +35,18 @@ pub(crate) fn leads_with_lost_updates(case: &Case, namespace: &str, rate: f64) -
                 _ => false,
             }
     };
-    let asks_about_anomalies = case
+    let has_anomaly_threshold = case
         .thresholds
         .iter()
-        .map(|threshold| threshold.selection.metric.name)
-        .any(|name| measures_old_values(name) || measures_lost_updates(name));
+        .map(|threshold| threshold.selector.metric.name)
+        .any(|name| measures_staleness(name) || measures_lost_updates(name));
 
     let has_plain_reads = case
-        .populations
+        .client_groups
         .iter()
         .any(|clients| clients.reads_per_second() > 0.0);
     let is_default_topic =
-        !asks_about_anomalies && (rate >= MetricKey::LOST_UPDATES.floor() || !has_plain_reads);
+        !has_anomaly_threshold && (rate >= MetricKey::LOST_UPDATES.floor() || !has_plain_reads);
     rate > 0.0 && (is_default_topic || case.thresholds.iter().any(is_violated))
 }
 
@@ -55,9 +55,9 @@ pub(super) fn watched_namespaces(case: &Case) -> impl Iterator<Item = NamespaceI
     case.namespace_indices().filter(|&index| {
         case.thresholds
             .iter()
-            .map(|threshold| &threshold.selection)
+            .map(|threshold| &threshold.selector)
             .any(|selection| {
-                measures_old_values(selection.metric.name)
+                measures_staleness(selection.metric.name)
                     && selection.namespace.as_ref() == Some(&case.namespaces[index].name)
             })
     })

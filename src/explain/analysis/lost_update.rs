@@ -10,7 +10,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_sim::{History, Record};
 
 use super::facts::ReadHistory;
-use super::flow_explanation::Evidence;
+use super::flow_explanation::TrialRecording;
 use super::headline::leads_with_lost_updates;
 use super::selection::weighted_median;
 
@@ -35,41 +35,42 @@ pub struct LostUpdate {
 impl Overwrite {
     /// Picks a typical overwrite, if lost updates are the trial's headline.
     pub(super) fn pick(case: &Case, history: &History) -> Option<Overwrite> {
-        let total = |all: &[Overwrite]| all.iter().map(|overwrite| overwrite.weight).sum::<u64>();
+        let total_weight =
+            |group: &[Overwrite]| group.iter().map(|overwrite| overwrite.weight).sum::<u64>();
         let has_updates = |&index: &NamespaceIx| {
             case.clients(index)
-                .any(|clients| clients.mix.share(OpKind::Update) > 0.0)
+                .any(|clients| clients.mix.fraction(OpKind::Update) > 0.0)
         };
         let overwrites = case
             .namespace_indices()
             .filter(has_updates)
             .find_map(|index| {
                 let (overwrites, updates) = find_overwrites(history, index);
-                let rate = total(&overwrites) as f64 / updates as f64;
+                let rate = total_weight(&overwrites) as f64 / updates as f64;
                 leads_with_lost_updates(case, &case.namespaces[index].name, rate)
                     .then_some(overwrites)
             })?;
 
         let (stale, concurrent): (Vec<_>, Vec<_>) =
             overwrites.into_iter().partition(Overwrite::has_stale_get);
-        let mut usual = std::cmp::max_by_key(stale, concurrent, |all| total(all));
-        usual.sort_by_key(|overwrite| overwrite.put.begun.since(overwrite.lost.begun));
-        usual
+        let mut majority = std::cmp::max_by_key(stale, concurrent, |group| total_weight(group));
+        majority.sort_by_key(|overwrite| overwrite.put.started_at.since(overwrite.lost.started_at));
+        majority
             .get(weighted_median(
-                usual.iter().map(|overwrite| overwrite.weight),
+                majority.iter().map(|overwrite| overwrite.weight),
             ))
             .copied()
     }
 
     fn has_stale_get(&self) -> bool {
-        self.get.staleness().is_some() && self.lost.committed() <= Some(self.get.begun)
+        self.get.staleness().is_some() && self.lost.committed_at() <= Some(self.get.started_at)
     }
 
     /// Repeats the trial to trace the key if the get was stale.
-    pub(super) fn explain(self, evidence: Evidence) -> LostUpdate {
-        let stale = match self.lost.committed() {
-            Some(committed) if self.has_stale_get() => {
-                Some(evidence.trace_miss(&self.get, committed))
+    pub(super) fn explain(self, recording: TrialRecording) -> LostUpdate {
+        let stale = match self.lost.committed_at() {
+            Some(committed_at) if self.has_stale_get() => {
+                Some(recording.trace_miss(&self.get, committed_at))
             }
             _ => None,
         };
@@ -90,12 +91,13 @@ fn find_overwrites(history: &History, namespace: NamespaceIx) -> (Vec<Overwrite>
         }
 
         let key = record.key;
-        if record.committed().is_some() {
+        if record.committed_at().is_some() {
             let get: Option<&Record> = last_gets.get(&(record.client, key)).copied();
             let weight =
                 u64::from(record.measured && record.is_part_of_update) * history.weight(position);
             commits.entry(key).or_default().push((record, get, weight));
-        } else if record.is_part_of_update && !record.writes() && record.known_version().is_some() {
+        } else if record.is_part_of_update && !record.is_write() && record.known_version().is_some()
+        {
             last_gets.insert((record.client, key), record);
         }
     }
@@ -112,7 +114,7 @@ fn find_overwrites(history: &History, namespace: NamespaceIx) -> (Vec<Overwrite>
                 && weight > 0
                 && lost.is_part_of_update
                 && lost.failure().is_none()
-                && get.ended() <= put.begun
+                && get.ended_at() <= put.started_at
                 && lost.version() < put.version()
                 && history.ordinal(&get) < history.ordinal(&lost)
             {

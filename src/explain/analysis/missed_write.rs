@@ -6,7 +6,7 @@ use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::{Ack, Message, PolicyKind, ReplicationSpec};
 use edgelag_scenario::{SingleCase, quoted};
-use edgelag_sim::{Payload, Record, RequestTrace, Step, StepKind, Tier};
+use edgelag_sim::{Payload, Record, StepKind, Tier, TraceId, TraceStep};
 
 use super::numbers::VersionNumbers;
 use super::value_path::ValuePath;
@@ -17,15 +17,15 @@ pub struct MissedWrite {
     /// The write.
     pub record: Record,
     /// The trace id of the write.
-    pub(crate) trace_id: RequestTrace,
+    pub(crate) trace_id: TraceId,
     pub(crate) coordinator: LocationIx,
     /// The time of commit.
-    pub committed: Time,
+    pub committed_at: Time,
     /// The purges to the caches that answered the read: tier and time of arrival; `None` if
     /// dropped.
     pub(crate) purges: Vec<(Tier, Option<Time>)>,
     /// The locations whose acknowledgments the coordinator had received at the commit, in order.
-    pub(crate) acknowledged: Vec<LocationIx>,
+    pub(crate) acknowledged_by: Vec<LocationIx>,
     /// The locations to which a network fault dropped one of its messages.
     pub(crate) unreachable: BTreeSet<LocationIx>,
 }
@@ -55,7 +55,7 @@ impl RequiredReplies {
                 responses: None,
                 acknowledgments: match stores.ack {
                     Ack::First => Some(1),
-                    Ack::K(some) => Some(some),
+                    Ack::K(count) => Some(count),
                     Ack::All => None,
                 },
             },
@@ -75,35 +75,35 @@ impl RequiredReplies {
 
 /// Keeps the first item of each replica, up to `needed` replicas. Simultaneous items are in the
 /// order of sending.
-pub(super) fn keep_first<T>(
+pub(super) fn truncate_to_quorum<T>(
     items: &mut Vec<T>,
     replica: impl Fn(&T) -> ReplicaIx,
-    needed: Option<u16>,
+    quorum: Option<u16>,
 ) {
-    let Some(needed) = needed else { return };
+    let Some(quorum) = quorum else { return };
     let mut seen = BTreeSet::new();
     items.retain(|item| seen.insert(replica(item)));
-    items.truncate(usize::from(needed));
+    items.truncate(usize::from(quorum));
 }
 
 impl MissedWrite {
     /// Finds the write that committed at the time `first_missed`.
     /// `of_key` are the operations on the key of the read. Acknowledgments and purges stay empty.
     pub(super) fn find(
-        of_key: &[&Record],
+        key_ops: &[&Record],
         read: &Record,
-        first_missed: Time,
+        committed_at: Time,
         numbers: &VersionNumbers,
-        steps: &[Step],
+        steps: &[TraceStep],
     ) -> MissedWrite {
-        let record = **of_key
+        let record = **key_ops
             .iter()
-            .filter(|record| record.committed() == Some(first_missed))
-            .filter(|record| numbers.of(record.version()) > numbers.of(read.version()))
-            .min_by_key(|record| numbers.of(record.version()))
+            .filter(|record| record.committed_at() == Some(committed_at))
+            .filter(|record| numbers.get(record.version()) > numbers.get(read.version()))
+            .min_by_key(|record| numbers.get(record.version()))
             .expect("the missed write is in the history");
 
-        let issued = steps.iter().find_map(|step| match step.what {
+        let issued = steps.iter().find_map(|step| match step.kind {
             StepKind::Issued {
                 trace_id,
                 at,
@@ -113,7 +113,7 @@ impl MissedWrite {
         });
         let (trace_id, coordinator) = issued.expect("a committed write was issued");
 
-        let dropped = steps.iter().filter_map(|step| match step.what {
+        let dropped = steps.iter().filter_map(|step| match step.kind {
             StepKind::Lost {
                 trace_id: request,
                 to,
@@ -127,36 +127,36 @@ impl MissedWrite {
             record,
             trace_id,
             coordinator,
-            committed: first_missed,
+            committed_at,
             purges: Vec::new(),
-            acknowledged: Vec::new(),
+            acknowledged_by: Vec::new(),
         }
     }
 
-    pub(super) fn find_acknowledgments(&mut self, steps: &[Step], required: RequiredReplies) {
-        let mut received = Vec::new();
+    pub(super) fn find_acknowledgments(&mut self, steps: &[TraceStep], required: RequiredReplies) {
+        let mut acks = Vec::new();
         for step in steps {
             if let StepKind::Sent {
                 trace_id,
                 from,
-                arrives: Some(arrived),
+                arrives: Some(arrived_at),
                 payload: Payload::Member(Message::Stored { by }),
                 ..
-            } = step.what
+            } = step.kind
                 && trace_id == self.trace_id
-                && arrived <= self.committed
+                && arrived_at <= self.committed_at
             {
-                received.push((by, from, arrived));
+                acks.push((by, from, arrived_at));
             }
         }
 
-        received.sort_by_key(|&(_, _, arrived)| arrived);
-        keep_first(&mut received, |&(by, ..)| by, required.acknowledgments);
-        self.acknowledged = received.into_iter().map(|(_, from, _)| from).collect();
+        acks.sort_by_key(|&(_, _, arrived_at)| arrived_at);
+        truncate_to_quorum(&mut acks, |&(by, ..)| by, required.acknowledgments);
+        self.acknowledged_by = acks.into_iter().map(|(_, from, _)| from).collect();
     }
 
     /// Finds the purges to the caches on the path of the stale value.
-    pub(super) fn find_purges(&mut self, steps: &[Step], path: &ValuePath) {
+    pub(super) fn find_purges(&mut self, steps: &[TraceStep], path: &ValuePath) {
         for step in steps {
             let StepKind::Sent {
                 trace_id,
@@ -164,7 +164,7 @@ impl MissedWrite {
                 arrives,
                 payload: Payload::Purge(tier),
                 ..
-            } = step.what
+            } = step.kind
             else {
                 continue;
             };

@@ -30,15 +30,17 @@ pub(crate) use failed_read::{ActiveFault, FailedRead};
 pub use flow_explanation::FlowExplanation;
 pub(crate) use flow_explanation::{DecisiveWrite, StepFacts};
 pub use flow_selection::pick_typical_flow;
-pub(crate) use headline::{leads_with_lost_updates, measures_lost_updates, measures_old_values};
+pub(crate) use headline::{leads_with_lost_updates, measures_lost_updates, measures_staleness};
 pub(crate) use lost_update::{LostUpdate, Overwrite};
 pub use query::WhyQuery;
-pub(crate) use recorded_trial::Finding;
+pub(crate) use recorded_trial::QueryMatch;
 pub use recorded_trial::{RecordedTrial, check_recordable};
 pub(crate) use routing::{Redirection, RedirectionReason};
-pub use selection::{ReadSelector, Reason, SelectedRead, Selection, pick, pick_typical};
-pub(crate) use timeline::Removal;
-pub use timeline::{Holding, KeyTimeline, NodeHistory, NodeId};
+pub use selection::{
+    ReadSelector, SelectedRead, SelectedReads, SelectionReason, pick, pick_typical,
+};
+pub(crate) use timeline::RemovalReason;
+pub use timeline::{HeldVersion, KeyTimeline, NodeHistory, NodeId};
 pub(crate) use typical_failure::FailingTrial;
 pub use typical_read::StaleKey;
 pub(crate) use value_path::CacheEntry;

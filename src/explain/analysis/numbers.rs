@@ -14,7 +14,7 @@ use edgelag_sim::{History, Record};
 pub struct VersionNumbers {
     /// The ordinals of all writes in ascending order; empty unless clocks order them.
     ordinals: Vec<Ordinal>,
-    by_stamp: FxHashMap<u32, u32>,
+    by_timestamp: FxHashMap<u32, u32>,
 }
 
 impl VersionNumbers {
@@ -23,46 +23,52 @@ impl VersionNumbers {
         case: &Case,
         namespace: NamespaceIx,
         history: &History,
-        of_key: &[&Record],
+        key_ops: &[&Record],
     ) -> VersionNumbers {
-        if !has_time_stamps(case, namespace) {
+        if !uses_timestamps(case, namespace) {
             return VersionNumbers::default();
         }
 
         // Writes that failed before a replica accepted them have no version.
-        let with_version = of_key.iter().filter(|record| record.version().number() > 0);
-        let mut ordinals: Vec<Ordinal> =
-            with_version.map(|record| history.ordinal(record)).collect();
+        let versioned_ops = key_ops
+            .iter()
+            .filter(|record| record.version().number() > 0);
+        let mut ordinals: Vec<Ordinal> = versioned_ops
+            .map(|record| history.ordinal(record))
+            .collect();
         ordinals.sort_unstable();
         ordinals.dedup();
 
-        let stamps = ordinals.iter().map(|ordinal| ordinal.number());
-        let by_stamp = stamps.zip(1..).collect();
-        VersionNumbers { ordinals, by_stamp }
+        let timestamps = ordinals.iter().map(|ordinal| ordinal.number());
+        let by_timestamp = timestamps.zip(1..).collect();
+        VersionNumbers {
+            ordinals,
+            by_timestamp,
+        }
     }
 
     /// The number of a version. A greater number is newer.
-    pub fn of(&self, version: Version) -> u32 {
+    pub fn get(&self, version: Version) -> u32 {
         if self.ordinals.is_empty() {
             return version.number();
         }
-        match self.by_stamp.get(&version.number()) {
+        match self.by_timestamp.get(&version.number()) {
             Some(&number) => number,
             None => self
                 .ordinals
-                .partition_point(|&one| one < Ordinal::from_version(version))
+                .partition_point(|&ordinal| ordinal < Ordinal::from_version(version))
                 as u32,
         }
     }
 
     /// Whether `returned` is the version `written`, that version after its expiry, or newer.
     pub(super) fn sees(&self, returned: Version, written: Version) -> bool {
-        (self.of(returned), returned) >= (self.of(written), written)
+        (self.get(returned), returned) >= (self.get(written), written)
     }
 }
 
 /// Whether clocks order the writes of a namespace, or of the one from which they come.
-fn has_time_stamps(case: &Case, namespace: NamespaceIx) -> bool {
+fn uses_timestamps(case: &Case, namespace: NamespaceIx) -> bool {
     let mut origin = &case.namespaces[namespace];
     while let Some(stream) = &origin.change_stream {
         origin = &case.namespaces[stream.source];

@@ -41,18 +41,18 @@ pub struct WhyQuery {
 
 impl WhyQuery {
     /// The namespace, key and location in words, such as ` of key 3 in FRA`; empty without any.
-    pub fn criteria(&self) -> String {
-        let mut words = String::new();
+    pub fn describe_filters(&self) -> String {
+        let mut suffix = String::new();
         if let Some(namespace) = &self.namespace {
-            words += &format!(" of namespace {}", escape(namespace));
+            suffix += &format!(" of namespace {}", escape(namespace));
         }
         if let Some(key) = &self.key {
-            words += &format!(" of key {}", escape(key));
+            suffix += &format!(" of key {}", escape(key));
         }
         if let Some(location) = &self.location {
-            words += &format!(" in {}", escape(location));
+            suffix += &format!(" in {}", escape(location));
         }
-        words
+        suffix
     }
 
     /// The positions of the cases in which to look for stale reads.
@@ -66,10 +66,11 @@ impl WhyQuery {
     }
 
     /// Whether it asks for failed flows, if there are any.
-    pub(super) fn asks_for_flows(&self) -> bool {
+    pub(super) fn prefers_flows(&self) -> bool {
         let criteria = [&self.namespace, &self.location, &self.key, &self.at];
-        let selects_reads =
-            criteria.iter().any(|one| one.is_some()) || self.each_cause || self.count.is_some();
+        let selects_reads = criteria.iter().any(|criterion| criterion.is_some())
+            || self.each_cause
+            || self.count.is_some();
         self.client.is_some() || !selects_reads
     }
 
@@ -93,7 +94,11 @@ impl WhyQuery {
         };
 
         if let Some(name) = &self.namespace {
-            let names: Vec<&str> = case.namespaces.iter().map(|one| &*one.name).collect();
+            let names: Vec<&str> = case
+                .namespaces
+                .iter()
+                .map(|namespace| &*namespace.name)
+                .collect();
             let position = find_name(NameKind::Namespace, name, &names)?;
             selector.namespace = Some(NamespaceIx::from_position(position));
         }
@@ -125,16 +130,20 @@ fn find_location(name: &str, case: &Case) -> Result<LocationIx, WhyError> {
         return Ok(location);
     }
 
-    let codes: Vec<&str> = case.locations.iter().map(|one| &*one.name).collect();
+    let codes: Vec<&str> = case
+        .locations
+        .iter()
+        .map(|location| &*location.name)
+        .collect();
     find_name(NameKind::Location, name, &codes).map(LocationIx::from_position)
 }
 
 /// Selects the key with this name and, if only one namespace has it, that namespace. Traces name
 /// their keys; other keys have numbers.
 fn select_key(name: &str, case: &Case, selector: &mut ReadSelector) -> Result<(), WhyError> {
-    let mut found = Vec::new();
-    let mut are_numbered = true;
-    let mut most_keys = 0;
+    let mut matches = Vec::new();
+    let mut all_numbered = true;
+    let mut max_keys = 0;
     for (position, namespace) in case.namespaces.iter().enumerate() {
         let index = NamespaceIx::from_position(position);
         if selector.namespace.is_some_and(|only| only != index) {
@@ -142,32 +151,32 @@ fn select_key(name: &str, case: &Case, selector: &mut ReadSelector) -> Result<()
         }
 
         let keys = namespace.catalog.count();
-        most_keys = most_keys.max(keys);
-        if let Some(traced) = case.traced_keys(index) {
-            are_numbered = false;
-            found.extend(traced.find(name.as_bytes()).map(|key| (index, key)));
+        max_keys = max_keys.max(keys);
+        if let Some(trace_keys) = case.traced_keys(index) {
+            all_numbered = false;
+            matches.extend(trace_keys.find(name.as_bytes()).map(|key| (index, key)));
         } else if let Ok(number) = name.parse::<u32>()
             && (number as usize) < keys
         {
-            found.push((index, KeyId(number)));
+            matches.push((index, KeyId(number)));
         }
     }
 
     let key = name.to_owned();
-    match found[..] {
+    match matches[..] {
         [(namespace, key)] => {
             selector.namespace = Some(namespace);
             selector.key = Some(key);
             Ok(())
         }
-        [(_, key), ..] if are_numbered => {
+        [(_, key), ..] if all_numbered => {
             selector.key = Some(key);
             Ok(())
         }
         [_, ..] => Err(WhyError::AmbiguousKey { key }),
-        [] if are_numbered => Err(WhyError::UnknownKey {
+        [] if all_numbered => Err(WhyError::UnknownKey {
             key,
-            keys: most_keys,
+            keys: max_keys,
         }),
         [] => Err(WhyError::KeyNotInTrace { key }),
     }
@@ -175,7 +184,7 @@ fn select_key(name: &str, case: &Case, selector: &mut ReadSelector) -> Result<()
 
 /// Selects a time of the trial, or one as written in the trace of the clients that are selected.
 fn select_time(text: &str, case: &Case, selector: &mut ReadSelector) -> Result<(), WhyError> {
-    let not_a_duration = match parse_quantity::<Duration>(text) {
+    let duration_error = match parse_quantity::<Duration>(text) {
         Ok(since_start) => {
             selector.at = Some(Time::ZERO + since_start);
             return Ok(());
@@ -194,16 +203,16 @@ fn select_time(text: &str, case: &Case, selector: &mut ReadSelector) -> Result<(
         }
     }
 
-    let trace_with_time = traces.iter().find(|trace| trace.is_time(text));
-    let problem = match (trace_with_time, not_a_duration.help) {
+    let trace_with_time = traces.iter().find(|trace| trace.is_timestamp(text));
+    let problem = match (trace_with_time, duration_error.help) {
         (Some(trace), _) => format!(
             "the trial covers only {} s of {}, from {}",
             case.duration.as_secs_f64(),
             escape(&trace.file),
             trace.describe_start().as_deref().unwrap_or("0 s")
         ),
-        (None, Some(help)) => format!("{}; {help}", not_a_duration.message),
-        (None, None) => not_a_duration.message,
+        (None, Some(help)) => format!("{}; {help}", duration_error.message),
+        (None, None) => duration_error.message,
     };
     Err(WhyError::InvalidTime {
         time: text.to_owned(),
@@ -219,10 +228,10 @@ fn selected_traces<'a>(case: &'a Case, selector: &ReadSelector) -> Vec<&'a Trace
         ..
     } = *selector;
 
-    case.populations
+    case.client_groups
         .iter()
-        .filter(|clients| namespace.is_none_or(|only| only == clients.namespace))
-        .filter(|clients| location.is_none_or(|only| clients.at.contains(&only)))
-        .filter_map(|clients| clients.trace.as_ref())
+        .filter(|group| namespace.is_none_or(|only| only == group.namespace))
+        .filter(|group| location.is_none_or(|only| group.at.contains(&only)))
+        .filter_map(|group| group.trace.as_ref())
         .collect()
 }

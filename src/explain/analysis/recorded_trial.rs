@@ -5,19 +5,19 @@ use edgelag_base::{FlowIx, Time};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{Scenario, SingleCase};
-use edgelag_sim::counters::{FaultPeriod, FlowTally, Segmented};
+use edgelag_sim::counters::{FaultPeriod, FlowCounters, Segmented};
 use edgelag_sim::{History, Record, record_trial};
 
 use super::error::WhyError;
 use super::example::Example;
 use super::explanation::{Explanation, TrialContext};
 use super::failed_read::FailedRead;
-use super::flow_explanation::{Evidence, FlowExplanation};
-use super::flow_selection::{SelectedFlow, most_failed, pick_flows};
+use super::flow_explanation::{FlowExplanation, TrialRecording};
+use super::flow_selection::{SelectedFlow, pick_flows, worst_flow};
 use super::headline::watched_namespaces;
 use super::lost_update::Overwrite;
 use super::query::WhyQuery;
-use super::selection::{ReadSelector, SelectedRead, Selection, pick};
+use super::selection::{ReadSelector, SelectedRead, SelectedReads, pick};
 
 /// Memory for each operation of a trial while it is recorded, in bytes.
 const BYTES_PER_OPERATION: f64 = 300.0;
@@ -27,17 +27,17 @@ pub struct RecordedTrial<'a> {
     /// The case that the trial simulates.
     pub case: &'a Case,
     /// The position of the case in the scenario.
-    pub position: usize,
+    pub case_index: usize,
     /// The fingerprint of the trial, to compare it with that of an earlier run.
     pub fingerprint: u64,
     /// The events that the trial handled, which measure its cost.
     pub events: u64,
     /// What the query selects.
-    pub(crate) finding: Finding,
+    pub(crate) query_match: QueryMatch,
     /// One of the selected reads that failed, if any did.
-    pub(crate) failed: Option<FailedRead>,
+    pub(crate) failed_read: Option<FailedRead>,
     /// How the flows ended, in the order of the case; empty if the query asks for reads.
-    pub(crate) flows: Vec<Segmented<FlowTally>>,
+    pub(crate) flows: Vec<Segmented<FlowCounters>>,
     faults: Vec<FaultPeriod>,
     single_case: SingleCase,
     trial: u32,
@@ -46,7 +46,7 @@ pub struct RecordedTrial<'a> {
 
 /// What a query selects in a trial.
 #[derive(Clone, Debug)]
-pub(crate) enum Finding {
+pub(crate) enum QueryMatch {
     /// Failed flows of one client; at least one.
     FailedFlows(Vec<SelectedFlow>),
     LostUpdate(Box<Overwrite>),
@@ -80,15 +80,15 @@ impl<'a> RecordedTrial<'a> {
         let mut recorded = RecordedTrial::for_case(scenario, positions.start, query)?;
         let mut first_stale = None;
         for position in positions.skip(1) {
-            match recorded.finding {
-                Finding::FailedFlows(_) => break,
-                Finding::Stale(_) | Finding::LostUpdate(_) => {
-                    first_stale = first_stale.or(Some(recorded.position));
+            match recorded.query_match {
+                QueryMatch::FailedFlows(_) => break,
+                QueryMatch::Stale(_) | QueryMatch::LostUpdate(_) => {
+                    first_stale = first_stale.or(Some(recorded.case_index));
                 }
                 _ => {}
             }
             let has_flows = !scenario.cases[position].flows.is_empty();
-            if first_stale.is_none() || has_flows && query.asks_for_flows() {
+            if first_stale.is_none() || has_flows && query.prefers_flows() {
                 // Two histories may not fit into the memory.
                 drop(recorded);
                 recorded = RecordedTrial::for_case(scenario, position, query)?;
@@ -96,15 +96,17 @@ impl<'a> RecordedTrial<'a> {
         }
 
         if let Some(position) = first_stale
-            && position != recorded.position
-            && !matches!(recorded.finding, Finding::FailedFlows(_))
+            && position != recorded.case_index
+            && !matches!(recorded.query_match, QueryMatch::FailedFlows(_))
         {
             drop(recorded);
             recorded = RecordedTrial::for_case(scenario, position, query)?;
         }
 
-        let criteria = query.criteria();
-        if matches!(recorded.finding, Finding::NoneStale { reads: 0 }) && !criteria.is_empty() {
+        let criteria = query.describe_filters();
+        if matches!(recorded.query_match, QueryMatch::NoneStale { reads: 0 })
+            && !criteria.is_empty()
+        {
             let trial = query.trial;
             if recorded.case.sample.is_some() && query.key.is_some() {
                 return Err(WhyError::NotInSample { criteria, trial });
@@ -124,49 +126,49 @@ impl<'a> RecordedTrial<'a> {
         let selector = query.selector(case)?;
         let named_flow = query.named_flow(case)?;
 
-        let (observations, history) =
+        let (result, history) =
             record_trial(case, query.trial).map_err(|error| WhyError::Overrun {
                 message: error.to_string(),
             })?;
-        if let Some(queue) = &observations.unknown_queue {
+        if let Some(queue) = &result.unknown_queue {
             let queue = format!("{} {}", queue.name, queue.reason);
             return Err(WhyError::UnknownQueue { queue });
         }
-        let failed = FailedRead::select(&history, &selector, &observations.faults);
-        let mut flows = observations.flows;
-        if !query.asks_for_flows() {
+        let failed = FailedRead::select(&history, &selector, &result.faults);
+        let mut flows = result.flows;
+        if !query.prefers_flows() {
             flows.clear();
         }
 
-        let client = named_flow.or_else(|| most_failed(&flows));
+        let client = named_flow.or_else(|| worst_flow(&flows));
         let find_headline = || {
-            if query.asks_for_flows() && named_flow.is_none() {
+            if query.prefers_flows() && named_flow.is_none() {
                 find_headline(case, &history)
             } else {
                 None
             }
         };
-        let mut finding = find_flows(&history, client, &selector)
+        let mut query_match = find_flows(&history, client, &selector)
             .or_else(find_headline)
             .unwrap_or_else(|| find_reads(&history, &selector, failed.as_ref()));
 
-        let usual_count = if query.each_cause { usize::MAX } else { 1 };
-        let count = query.count.unwrap_or(usual_count).max(1);
-        match &mut finding {
-            Finding::FailedFlows(picks) => picks.truncate(count),
-            Finding::Stale(picks) => picks.truncate(count),
+        let default_count = if query.each_cause { usize::MAX } else { 1 };
+        let count = query.count.unwrap_or(default_count).max(1);
+        match &mut query_match {
+            QueryMatch::FailedFlows(picks) => picks.truncate(count),
+            QueryMatch::Stale(picks) => picks.truncate(count),
             _ => {}
         }
 
         Ok(RecordedTrial {
             case,
-            position,
-            fingerprint: observations.fingerprint,
-            events: observations.events,
-            finding,
-            failed,
+            case_index: position,
+            fingerprint: result.fingerprint,
+            events: result.events,
+            query_match,
+            failed_read: failed,
             flows,
-            faults: observations.faults,
+            faults: result.faults,
             single_case: scenario.single_case(position),
             trial: query.trial,
             history,
@@ -184,7 +186,7 @@ impl<'a> RecordedTrial<'a> {
 
     /// Explains what the query selected. Each example with a stale read repeats the trial.
     pub fn examples(&self) -> Vec<Example> {
-        let evidence = Evidence {
+        let recording = TrialRecording {
             case: self.case,
             single_case: &self.single_case,
             trial: self.trial,
@@ -192,8 +194,9 @@ impl<'a> RecordedTrial<'a> {
             faults: &self.faults,
             until: Time::NEVER,
         };
-        let of_flow = |pick| Example::FailedFlow(Box::new(FlowExplanation::new(evidence, pick)));
-        let of_read = |&pick| {
+        let explain_flow =
+            |pick| Example::FailedFlow(Box::new(FlowExplanation::new(recording, pick)));
+        let explain_read = |&pick| {
             Example::StaleRead(Box::new(Explanation::new(
                 &self.context(),
                 &self.history,
@@ -201,13 +204,15 @@ impl<'a> RecordedTrial<'a> {
             )))
         };
 
-        match &self.finding {
-            Finding::FailedFlows(picks) => picks.iter().cloned().map(of_flow).collect(),
-            Finding::LostUpdate(overwrite) => {
-                vec![Example::LostUpdate(Box::new(overwrite.explain(evidence)))]
+        match &self.query_match {
+            QueryMatch::FailedFlows(picks) => picks.iter().cloned().map(explain_flow).collect(),
+            QueryMatch::LostUpdate(overwrite) => {
+                vec![Example::LostUpdate(Box::new(overwrite.explain(recording)))]
             }
-            Finding::Stale(picks) => picks.iter().map(of_read).collect(),
-            Finding::Fresh { .. } | Finding::Failed | Finding::NoneStale { .. } => Vec::new(),
+            QueryMatch::Stale(picks) => picks.iter().map(explain_read).collect(),
+            QueryMatch::Fresh { .. } | QueryMatch::Failed | QueryMatch::NoneStale { .. } => {
+                Vec::new()
+            }
         }
     }
 }
@@ -225,7 +230,11 @@ pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<
         });
     }
 
-    if let Some(namespace) = case.namespaces.iter().find(|one| one.conflicts.merges()) {
+    if let Some(namespace) = case
+        .namespaces
+        .iter()
+        .find(|namespace| namespace.conflicts.merges())
+    {
         return Err(WhyError::UnorderedVersions {
             namespace: namespace.name.clone(),
         });
@@ -249,18 +258,18 @@ fn find_flows(
     history: &History,
     client: Option<FlowIx>,
     selector: &ReadSelector,
-) -> Option<Finding> {
+) -> Option<QueryMatch> {
     let picks = pick_flows(&history.failed_flows, client?, selector);
     if picks.is_empty() {
         return None;
     }
-    Some(Finding::FailedFlows(picks))
+    Some(QueryMatch::FailedFlows(picks))
 }
 
 /// Finds a lost update or a namespace's stale reads, if the scenario is about one of those.
-fn find_headline(case: &Case, history: &History) -> Option<Finding> {
+fn find_headline(case: &Case, history: &History) -> Option<QueryMatch> {
     if let Some(overwrite) = Overwrite::pick(case, history) {
-        return Some(Finding::LostUpdate(Box::new(overwrite)));
+        return Some(QueryMatch::LostUpdate(Box::new(overwrite)));
     }
     watched_namespaces(case)
         .map(|index| {
@@ -273,29 +282,33 @@ fn find_headline(case: &Case, history: &History) -> Option<Finding> {
                 None,
             )
         })
-        .find(|finding| matches!(finding, Finding::Stale(_)))
+        .find(|query_match| matches!(query_match, QueryMatch::Stale(_)))
 }
 
-fn find_reads(history: &History, selector: &ReadSelector, failed: Option<&FailedRead>) -> Finding {
+fn find_reads(
+    history: &History,
+    selector: &ReadSelector,
+    failed: Option<&FailedRead>,
+) -> QueryMatch {
     match (pick(history, selector), failed) {
-        (_, Some(failed)) if failed.is_requested => Finding::Failed,
-        (Selection::Nothing(0), Some(_)) => Finding::Failed,
-        (Selection::Nothing(reads), _) => Finding::NoneStale { reads },
-        (Selection::Fresh(record), _) => fresh_read(history, history.records[record]),
-        (Selection::Stale(picks), _) => Finding::Stale(picks),
+        (_, Some(failed)) if failed.is_at_requested_time => QueryMatch::Failed,
+        (SelectedReads::NoneStale(0), Some(_)) => QueryMatch::Failed,
+        (SelectedReads::NoneStale(reads), _) => QueryMatch::NoneStale { reads },
+        (SelectedReads::Fresh(record), _) => fresh_read(history, history.records[record]),
+        (SelectedReads::Stale(picks), _) => QueryMatch::Stale(picks),
     }
 }
 
-fn fresh_read(history: &History, read: Record) -> Finding {
+fn fresh_read(history: &History, read: Record) -> QueryMatch {
     let ahead = history
         .records
         .iter()
         .filter(|other| other.namespace == read.namespace && other.key == read.key)
         .filter(|other| other.kind == OpKind::Read && other.failure().is_none())
-        .filter(|other| other.ended() <= read.begun && other.version() > read.version())
-        .max_by_key(|other| other.ended());
+        .filter(|other| other.ended_at() <= read.started_at && other.version() > read.version())
+        .max_by_key(|other| other.ended_at());
 
-    Finding::Fresh {
+    QueryMatch::Fresh {
         read,
         ahead: ahead.copied(),
     }

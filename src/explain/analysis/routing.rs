@@ -1,20 +1,20 @@
 //! Determines where a read was served, and how it was routed there.
 
 use edgelag_base::{LocationIx, Time};
-use edgelag_sim::{Record, RequestTrace, Step, StepKind};
+use edgelag_sim::{Record, StepKind, TraceId, TraceStep};
 
 /// The serving location of a read.
 #[derive(Clone, Debug)]
 pub(crate) struct ServingLocation {
     /// The trace id of the read or of its hedged copy that was answered first.
-    pub(crate) trace_id: RequestTrace,
+    pub(crate) trace_id: TraceId,
     pub(crate) at: LocationIx,
     /// When the read arrived.
     pub(crate) arrived: Time,
     /// When the response was sent.
     pub(crate) left: Time,
     /// The redirections on the way.
-    pub(crate) detours: Vec<Redirection>,
+    pub(crate) redirections: Vec<Redirection>,
 }
 
 /// A redirection of a read to another location.
@@ -28,7 +28,7 @@ pub(crate) struct Redirection {
     pub(crate) sent: Time,
     /// When it arrived at the new location.
     pub(crate) arrived: Time,
-    pub(crate) why: RedirectionReason,
+    pub(crate) reason: RedirectionReason,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -46,13 +46,13 @@ pub(crate) enum RedirectionReason {
 
 impl ServingLocation {
     /// Determines the serving location from the trace.
-    pub(super) fn new(read: &Record, read_id: RequestTrace, steps: &[Step]) -> ServingLocation {
-        let copy = steps.iter().find_map(|step| match step.what {
+    pub(super) fn new(read: &Record, read_id: TraceId, steps: &[TraceStep]) -> ServingLocation {
+        let winning_hedge = steps.iter().find_map(|step| match step.kind {
             StepKind::HedgeWon { trace_id, copy } if trace_id == read_id => Some(copy),
             _ => None,
         });
-        let served_id = copy.unwrap_or(read_id);
-        let mut detours: Vec<Redirection> = steps
+        let served_id = winning_hedge.unwrap_or(read_id);
+        let mut redirections: Vec<Redirection> = steps
             .iter()
             .filter_map(|step| redirection(served_id, step))
             .collect();
@@ -60,19 +60,19 @@ impl ServingLocation {
         let direct = ServingLocation {
             trace_id: served_id,
             at: read.location,
-            arrived: read.begun,
-            left: read.ended(),
-            detours: Vec::new(),
+            arrived: read.started_at,
+            left: read.ended_at(),
+            redirections: Vec::new(),
         };
-        if detours.is_empty() {
+        if redirections.is_empty() {
             return direct;
         }
 
-        let entered = steps.iter().rev().find_map(|step| match step.what {
+        let entered = steps.iter().rev().find_map(|step| match step.kind {
             StepKind::Entered { trace_id, at } if trace_id == served_id => Some((at, step.at)),
             _ => None,
         });
-        let left = steps.iter().rev().find_map(|step| match step.what {
+        let left = steps.iter().rev().find_map(|step| match step.kind {
             StepKind::Served { trace_id, .. } if trace_id == served_id => Some(step.at),
             _ => None,
         });
@@ -80,31 +80,31 @@ impl ServingLocation {
 
         // Each detour ends when the next one begins.
         let mut end = arrived;
-        for detour in detours.iter_mut().rev() {
-            detour.arrived = end;
-            end = detour.sent;
+        for hop in redirections.iter_mut().rev() {
+            hop.arrived = end;
+            end = hop.sent;
         }
 
         ServingLocation {
             at,
             arrived,
             left: left.unwrap_or(direct.left),
-            detours,
+            redirections,
             ..direct
         }
     }
 }
 
 /// The redirection in a trace step, if any. The time of arrival is filled in later.
-fn redirection(request: RequestTrace, step: &Step) -> Option<Redirection> {
+fn redirection(request: TraceId, step: &TraceStep) -> Option<Redirection> {
     let sent = step.at;
-    match step.what {
+    match step.kind {
         StepKind::Hedged { copy, from, to, .. } if copy == request => Some(Redirection {
             from,
             to,
             sent,
             arrived: sent,
-            why: RedirectionReason::Hedged,
+            reason: RedirectionReason::Hedged,
         }),
         StepKind::Redirected {
             trace_id,
@@ -117,7 +117,7 @@ fn redirection(request: RequestTrace, step: &Step) -> Option<Redirection> {
             to,
             sent,
             arrived: sent,
-            why: RedirectionReason::Down { fault, since },
+            reason: RedirectionReason::Down { fault, since },
         }),
         _ => None,
     }

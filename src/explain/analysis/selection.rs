@@ -27,15 +27,15 @@ pub struct ReadSelector {
 
 /// The reason for the selection of a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reason {
+pub enum SelectionReason {
     /// The most overdue read.
     Worst,
     /// See [`pick_typical`].
     Typical,
     /// The same among the reads with this cause.
-    OfCause(Cause),
+    ForCause(Cause),
     /// Selected by its time.
-    Chosen,
+    Requested,
     /// The one nearest to the requested time, at which no matching read started.
     Nearest,
 }
@@ -46,31 +46,31 @@ pub struct SelectedRead {
     /// The position in the history.
     pub record: usize,
     /// The reason for the selection.
-    pub reason: Reason,
+    pub reason: SelectionReason,
     /// The number of stale reads that it was selected from; of a sample, those that it stands for.
     pub among: u64,
 }
 
 /// The result of the selection.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Selection {
+pub enum SelectedReads {
     /// Stale reads.
     Stale(Vec<SelectedRead>),
     /// The read at the requested time is not stale; its position in the history.
     Fresh(usize),
     /// No matching read is stale; the number of matching reads.
-    Nothing(usize),
+    NoneStale(usize),
 }
 
 /// The tolerance for a requested time, which covers the rounding of printed times.
 pub(super) const TIME_TOLERANCE: Duration = Duration::from_nanos(500_000);
 
 impl SelectedRead {
-    fn new(record: usize, reason: Reason, among: &[StaleRecord]) -> SelectedRead {
+    fn new(record: usize, reason: SelectionReason, candidates: &[StaleRecord]) -> SelectedRead {
         SelectedRead {
             record,
             reason,
-            among: total_weight(among),
+            among: total_weight(candidates),
         }
     }
 }
@@ -89,11 +89,11 @@ impl ReadSelector {
 
     /// How far from a time a read began; zero within the resolution after it.
     fn distance(&self, read: &Record, time: Time) -> Duration {
-        if read.begun < time {
-            return time.since(read.begun);
+        if read.started_at < time {
+            return time.since(read.started_at);
         }
 
-        let later_by = read.begun.since(time);
+        let later_by = read.started_at.since(time);
         if later_by < self.resolution {
             Duration::ZERO
         } else {
@@ -103,11 +103,14 @@ impl ReadSelector {
 
     /// Whether a finished read meets all criteria but its time.
     pub(super) fn covers(&self, record: &Record) -> bool {
-        !record.writes() && !record.is_pending() && record.measured && self.has_subject_of(record)
+        !record.is_write()
+            && !record.is_pending()
+            && record.measured
+            && self.matches_filters(record)
     }
 
     /// Whether an operation has the selected namespace, location and key.
-    pub(super) fn has_subject_of(&self, record: &Record) -> bool {
+    pub(super) fn matches_filters(&self, record: &Record) -> bool {
         self.namespace
             .is_none_or(|namespace| namespace == record.namespace)
             && self
@@ -120,7 +123,7 @@ impl ReadSelector {
 /// A stale read of a history. The order is by age of staleness.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct StaleRecord {
-    overdue: Duration,
+    stale_by: Duration,
     /// The position in the history.
     record: usize,
     weight: u64,
@@ -130,10 +133,10 @@ struct StaleRecord {
 fn stale_records(history: &History, selector: &ReadSelector) -> Vec<StaleRecord> {
     let mut stale = Vec::new();
     for (record, read) in selector.matching(history) {
-        if let Some(overdue) = read.overdue() {
+        if let Some(stale_by) = read.stale_by() {
             let weight = history.weight(record);
             stale.push(StaleRecord {
-                overdue,
+                stale_by,
                 record,
                 weight,
             });
@@ -144,15 +147,17 @@ fn stale_records(history: &History, selector: &ReadSelector) -> Vec<StaleRecord>
 }
 
 /// Selects the reads to explain from a history.
-pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
+pub fn pick(history: &History, selector: &ReadSelector) -> SelectedReads {
     let stale = stale_records(history, selector);
 
     let selection = match selector.at {
         Some(time) => select_by_time(history, &stale, selector, time),
         None if stale.is_empty() => None,
-        None => Some(Selection::Stale(select_stale(history, &stale, selector))),
+        None => Some(SelectedReads::Stale(select_stale(
+            history, &stale, selector,
+        ))),
     };
-    selection.unwrap_or_else(|| Selection::Nothing(selector.matching(history).count()))
+    selection.unwrap_or_else(|| SelectedReads::NoneStale(selector.matching(history).count()))
 }
 
 /// Picks a stale read that illustrates the headline, or returns `None` if no read is stale.
@@ -164,16 +169,16 @@ pub fn pick_typical<P: Ord>(
     penalty: impl Fn(&Record) -> P,
 ) -> Option<SelectedRead> {
     let stale = stale_records(history, &ReadSelector::default());
-    let (_, reads) = by_cause(history, &stale).into_iter().next()?;
+    let (_, reads) = group_by_cause(history, &stale).into_iter().next()?;
     Some(SelectedRead::new(
         typical(history, &reads, penalty),
-        Reason::Typical,
+        SelectionReason::Typical,
         &stale,
     ))
 }
 
 /// Groups sorted reads by cause. As in a summary, lost writes come first, then frequent causes.
-fn by_cause(history: &History, stale: &[StaleRecord]) -> Vec<(Cause, Vec<StaleRecord>)> {
+fn group_by_cause(history: &History, stale: &[StaleRecord]) -> Vec<(Cause, Vec<StaleRecord>)> {
     let mut groups = Vec::new();
     for cause in Cause::ALL {
         let mut reads = stale.to_vec();
@@ -218,7 +223,7 @@ fn select_by_time(
     stale: &[StaleRecord],
     selector: &ReadSelector,
     time: Time,
-) -> Option<Selection> {
+) -> Option<SelectedReads> {
     let nearest_stale = stale
         .iter()
         .map(|read| {
@@ -238,17 +243,17 @@ fn select_by_time(
         if let Some((distance, record)) = nearest
             && distance <= TIME_TOLERANCE
         {
-            return Some(Selection::Fresh(record));
+            return Some(SelectedReads::Fresh(record));
         }
     }
 
     let (_, record) = nearest_stale?;
     let reason = if is_exact {
-        Reason::Chosen
+        SelectionReason::Requested
     } else {
-        Reason::Nearest
+        SelectionReason::Nearest
     };
-    Some(Selection::Stale(vec![SelectedRead::new(
+    Some(SelectedReads::Stale(vec![SelectedRead::new(
         record, reason, stale,
     )]))
 }
@@ -260,24 +265,27 @@ fn select_stale(
     selector: &ReadSelector,
 ) -> Vec<SelectedRead> {
     // A read that missed only one write makes the simplest story.
-    let of_cause = |(cause, reads): (Cause, Vec<StaleRecord>)| {
+    let pick_for_cause = |(cause, reads): (Cause, Vec<StaleRecord>)| {
         SelectedRead::new(
-            typical(history, &reads, |read| read.behind() > 1),
-            Reason::OfCause(cause),
+            typical(history, &reads, |read| read.versions_behind() > 1),
+            SelectionReason::ForCause(cause),
             &reads,
         )
     };
-    let mut picks: Vec<SelectedRead> = by_cause(history, stale).into_iter().map(of_cause).collect();
+    let mut picks: Vec<SelectedRead> = group_by_cause(history, stale)
+        .into_iter()
+        .map(pick_for_cause)
+        .collect();
     if selector.each_cause {
         return picks;
     }
-    picks[0] = SelectedRead::new(picks[0].record, Reason::Typical, stale);
+    picks[0] = SelectedRead::new(picks[0].record, SelectionReason::Typical, stale);
 
     // The first of several equally overdue reads.
-    let longest = stale[stale.len() - 1].overdue;
-    let worst = stale[stale.partition_point(|read| read.overdue < longest)].record;
+    let max_staleness = stale[stale.len() - 1].stale_by;
+    let worst = stale[stale.partition_point(|read| read.stale_by < max_staleness)].record;
     if picks.iter().all(|pick| pick.record != worst) {
-        picks.insert(1, SelectedRead::new(worst, Reason::Worst, stale));
+        picks.insert(1, SelectedRead::new(worst, SelectionReason::Worst, stale));
     }
     picks
 }
@@ -300,7 +308,7 @@ pub(super) fn weighted_median(mut weights: impl Iterator<Item = u64> + Clone) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use edgelag_base::{PopulationIx, Version};
+    use edgelag_base::{ClientGroupIx, Version};
     use edgelag_model::workload::OpKind;
     use edgelag_sim::oracle::ClientId;
     use edgelag_sim::{RecordState, Staleness};
@@ -309,17 +317,17 @@ mod tests {
         Time::ZERO + Duration::from_millis(millis)
     }
 
-    fn read(begun: u64, overdue: u64, cause: Option<Cause>) -> Record {
-        let population = PopulationIx(0);
+    fn read(started_at: u64, stale_by: u64, cause: Option<Cause>) -> Record {
+        let client_group = ClientGroupIx(0);
         let home = LocationIx(0);
         let staleness = cause.map(|cause| Staleness {
             behind: 1,
-            first_missed: at(begun - overdue),
+            first_missed: at(started_at - stale_by),
             cause,
         });
         Record {
             client: ClientId {
-                population,
+                client_group,
                 home,
                 number: 0,
             },
@@ -329,9 +337,9 @@ mod tests {
             kind: OpKind::Read,
             is_part_of_update: false,
             measured: true,
-            begun: at(begun),
+            started_at: at(started_at),
             state: RecordState::Read {
-                at: at(begun),
+                at: at(started_at),
                 version: Version::present(1),
                 staleness,
             },
@@ -349,7 +357,7 @@ mod tests {
             (500, 5, behind),
         ];
         let records = reads
-            .map(|(begun, overdue, cause)| read(begun, overdue, cause))
+            .map(|(started_at, stale_by, cause)| read(started_at, stale_by, cause))
             .into();
         History {
             records,
@@ -357,9 +365,9 @@ mod tests {
         }
     }
 
-    fn picked(selector: &ReadSelector) -> Vec<(usize, Reason)> {
+    fn picked(selector: &ReadSelector) -> Vec<(usize, SelectionReason)> {
         match pick(&history(), selector) {
-            Selection::Stale(picks) => picks
+            SelectedReads::Stale(picks) => picks
                 .iter()
                 .map(|pick| (pick.record, pick.reason))
                 .collect(),
@@ -369,11 +377,11 @@ mod tests {
 
     /// The cache's reads are overdue by 30, 50, and 50 ms, so their median is also the worst.
     #[test]
-    fn picks_a_typical_read_of_each_cause() {
-        let replica = (4, Reason::OfCause(Cause::ReplicaBehind));
+    fn picks_typical_read_per_cause() {
+        let replica = (4, SelectionReason::ForCause(Cause::ReplicaBehind));
         assert_eq!(
             picked(&ReadSelector::default()),
-            [(1, Reason::Typical), replica]
+            [(1, SelectionReason::Typical), replica]
         );
         let each = ReadSelector {
             each_cause: true,
@@ -381,19 +389,19 @@ mod tests {
         };
         assert_eq!(
             picked(&each),
-            [(1, Reason::OfCause(Cause::EdgeCache)), replica]
+            [(1, SelectionReason::ForCause(Cause::EdgeCache)), replica]
         );
     }
 
     /// The reads that are 5, 30 and 50 ms overdue weigh 100, 1 and 1; the other one lies in a
     /// margin.
     #[test]
-    fn the_typical_read_of_a_sample_is_the_median_by_weight_and_comes_first() {
+    fn sampled_trial_picks_weighted_median_first() {
         let sample = History {
             weights: vec![1, 0, 1, 1, 100],
             ..history()
         };
-        let Selection::Stale(picks) = pick(&sample, &ReadSelector::default()) else {
+        let SelectedReads::Stale(picks) = pick(&sample, &ReadSelector::default()) else {
             panic!("reads are stale");
         };
 
@@ -403,32 +411,32 @@ mod tests {
         assert_eq!(
             picks.collect::<Vec<_>>(),
             [
-                (4, Reason::Typical, 102),
-                (3, Reason::Worst, 102),
-                (0, Reason::OfCause(Cause::EdgeCache), 2)
+                (4, SelectionReason::Typical, 102),
+                (3, SelectionReason::Worst, 102),
+                (0, SelectionReason::ForCause(Cause::EdgeCache), 2)
             ]
         );
     }
 
     #[test]
-    fn a_time_selects_the_read_that_started_then_or_the_nearest_stale_read() {
+    fn time_selects_exact_or_nearest_stale_read() {
         let at_time = |millis| ReadSelector {
             at: Some(at(millis)),
             ..ReadSelector::default()
         };
-        assert_eq!(picked(&at_time(400)), [(3, Reason::Chosen)]);
-        assert_eq!(picked(&at_time(460)), [(4, Reason::Nearest)]);
-        assert_eq!(picked(&at_time(310)), [(3, Reason::Nearest)]);
-        assert_eq!(pick(&history(), &at_time(300)), Selection::Fresh(2));
+        assert_eq!(picked(&at_time(400)), [(3, SelectionReason::Requested)]);
+        assert_eq!(picked(&at_time(460)), [(4, SelectionReason::Nearest)]);
+        assert_eq!(picked(&at_time(310)), [(3, SelectionReason::Nearest)]);
+        assert_eq!(pick(&history(), &at_time(300)), SelectedReads::Fresh(2));
         let in_period = ReadSelector {
             resolution: Duration::from_millis(60),
             ..at_time(250)
         };
-        assert_eq!(pick(&history(), &in_period), Selection::Fresh(2));
+        assert_eq!(pick(&history(), &in_period), SelectedReads::Fresh(2));
         let elsewhere = ReadSelector {
             location: Some(LocationIx(1)),
             ..at_time(300)
         };
-        assert_eq!(pick(&history(), &elsewhere), Selection::Nothing(0));
+        assert_eq!(pick(&history(), &elsewhere), SelectedReads::NoneStale(0));
     }
 }

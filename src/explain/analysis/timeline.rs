@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use edgelag_base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::Namespace;
-use edgelag_sim::oracle::Loss;
-use edgelag_sim::{ReplicaChange, RequestTrace, Step, StepKind, Tier};
+use edgelag_sim::oracle::LossCause;
+use edgelag_sim::{ReplicaChange, StepKind, Tier, TraceId, TraceStep};
 
 /// The contents of every node over time. Stories, charts, and replays all draw from it.
 #[derive(Clone, Debug, Default)]
@@ -30,7 +30,7 @@ pub struct NodeId {
 /// One node's part of a [`KeyTimeline`], in time order. Open ends are [`Time::NEVER`].
 #[derive(Clone, Debug, Default)]
 pub struct NodeHistory {
-    pub holdings: Vec<Holding>,
+    pub versions: Vec<HeldVersion>,
     /// When a replica was down.
     pub outages: Vec<Range<Time>>,
     /// When each version entered the log of a replica that replays it later.
@@ -39,7 +39,7 @@ pub struct NodeHistory {
 
 /// A version during its stay at one node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Holding {
+pub struct HeldVersion {
     pub version: Version,
     /// [`Time::MIN`] for a replica's initial value.
     pub since: Time,
@@ -47,21 +47,21 @@ pub struct Holding {
     pub until: Time,
     /// When a cache entry reaches its TTL.
     pub expires: Time,
-    pub(crate) removal: Option<Removal>,
+    pub(crate) removal: Option<RemovalReason>,
     /// When the value left the replicas.
     pub(crate) read_at: Time,
     /// The request that filled the cache, unless a write did.
-    pub(crate) fetch: Option<RequestTrace>,
+    pub(crate) fetch: Option<TraceId>,
 }
 
 /// Why a node no longer holds a version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Removal {
+pub(crate) enum RemovalReason {
     Replaced,
     Purged,
     Evicted,
     Outage,
-    RolledBack(Loss),
+    RolledBack(LossCause),
 }
 
 /// A backup's promotion to primary.
@@ -89,9 +89,9 @@ impl NodeId {
     }
 }
 
-impl Holding {
-    fn new(version: Version, since: Time) -> Holding {
-        Holding {
+impl HeldVersion {
+    fn new(version: Version, since: Time) -> HeldVersion {
+        HeldVersion {
             version,
             since,
             until: Time::NEVER,
@@ -110,13 +110,13 @@ impl Holding {
 
 impl KeyTimeline {
     /// Replays the trace of one of the namespace's keys.
-    pub fn new(namespace: &Namespace, steps: &[Step]) -> KeyTimeline {
+    pub fn new(namespace: &Namespace, steps: &[TraceStep]) -> KeyTimeline {
         let mut timeline = KeyTimeline::default();
         for replica in namespace.placement.replicas() {
-            let initial = Holding::new(Version::present(0), Time::MIN);
+            let initial = HeldVersion::new(Version::present(0), Time::MIN);
             timeline
                 .node(NodeId::replica(namespace, replica))
-                .holdings
+                .versions
                 .push(initial);
         }
         for step in steps {
@@ -125,26 +125,29 @@ impl KeyTimeline {
         timeline
     }
 
-    fn apply(&mut self, namespace: &Namespace, step: &Step) {
+    fn apply(&mut self, namespace: &Namespace, step: &TraceStep) {
         let now = step.at;
-        let id_of = |replica| NodeId::replica(namespace, replica);
-        match step.what {
-            StepKind::Applied { replica, held } => {
-                self.node(id_of(replica))
-                    .switch_to(held, now, Removal::Replaced);
+        let node_id = |replica| NodeId::replica(namespace, replica);
+        match step.kind {
+            StepKind::Applied {
+                replica,
+                stored_version: held,
+            } => {
+                self.node(node_id(replica))
+                    .switch_to(held, now, RemovalReason::Replaced);
             }
             StepKind::RolledBack {
                 replica,
-                held,
+                stored_version: held,
                 loss,
             } => self
-                .node(id_of(replica))
-                .switch_to(held, now, Removal::RolledBack(loss)),
+                .node(node_id(replica))
+                .switch_to(held, now, RemovalReason::RolledBack(loss)),
             StepKind::Received { replica, version } => {
-                self.node(id_of(replica)).received.push((version, now));
+                self.node(node_id(replica)).received.push((version, now));
             }
             StepKind::Changed { replica, change } => {
-                let outages = &mut self.node(id_of(replica)).outages;
+                let outages = &mut self.node(node_id(replica)).outages;
                 match (change, outages.last_mut()) {
                     (ReplicaChange::Down, _) => outages.push(now..Time::NEVER),
                     (ReplicaChange::Up, Some(outage)) => outage.end = now,
@@ -153,32 +156,36 @@ impl KeyTimeline {
             }
             StepKind::Promoted { replica, .. } => self.promotions.push(Promotion {
                 at: now,
-                primary: id_of(replica),
+                primary: node_id(replica),
             }),
             StepKind::Filled {
                 trace_id,
                 tier,
                 at,
-                sub,
-                snapshot,
+                sub_cache: sub,
+                response: snapshot,
                 expires: Some(expires),
             } => {
                 let cache = self.node(NodeId::cache(tier, at, sub));
-                cache.remove(now, Removal::Replaced);
-                cache.holdings.push(Holding {
+                cache.remove(now, RemovalReason::Replaced);
+                cache.versions.push(HeldVersion {
                     expires,
                     read_at: snapshot.read_at,
                     fetch: trace_id,
-                    ..Holding::new(snapshot.version, now)
+                    ..HeldVersion::new(snapshot.version, now)
                 });
             }
-            StepKind::Evicted { tier, at, sub } => self
+            StepKind::Evicted {
+                tier,
+                at,
+                sub_cache: sub,
+            } => self
                 .node(NodeId::cache(tier, at, sub))
-                .remove(now, Removal::Evicted),
-            StepKind::Dropped { tier, at } => self.clear(tier, at, now, Removal::Purged),
+                .remove(now, RemovalReason::Evicted),
+            StepKind::Purged { tier, at } => self.clear(tier, at, now, RemovalReason::Purged),
             StepKind::Emptied { at } => {
                 for tier in Tier::ALL {
-                    self.clear(tier, at, now, Removal::Outage);
+                    self.clear(tier, at, now, RemovalReason::Outage);
                 }
             }
             _ => {}
@@ -189,7 +196,7 @@ impl KeyTimeline {
         self.nodes.entry(id).or_default()
     }
 
-    fn clear(&mut self, tier: Tier, at: LocationIx, now: Time, removal: Removal) {
+    fn clear(&mut self, tier: Tier, at: LocationIx, now: Time, removal: RemovalReason) {
         for (_, cache) in self
             .nodes
             .range_mut(NodeId::cache(tier, at, 0)..=NodeId::cache(tier, at, u16::MAX))
@@ -200,19 +207,19 @@ impl KeyTimeline {
 }
 
 impl NodeHistory {
-    fn switch_to(&mut self, version: Version, now: Time, removal: Removal) {
+    fn switch_to(&mut self, version: Version, now: Time, removal: RemovalReason) {
         if self
-            .holdings
+            .versions
             .last()
             .is_none_or(|held| held.version.number() != version.number())
         {
             self.remove(now, removal);
-            self.holdings.push(Holding::new(version, now));
+            self.versions.push(HeldVersion::new(version, now));
         }
     }
 
-    fn remove(&mut self, now: Time, removal: Removal) {
-        if let Some(held) = self.holdings.last_mut()
+    fn remove(&mut self, now: Time, removal: RemovalReason) {
+        if let Some(held) = self.versions.last_mut()
             && held.removal.is_none()
         {
             held.until = now;

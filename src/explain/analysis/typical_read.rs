@@ -3,7 +3,7 @@
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_experiment::CaseTrials;
-use edgelag_model::case::{Case, Population};
+use edgelag_model::case::{Case, ClientGroup};
 use edgelag_scenario::Scenario;
 use edgelag_sim::counters::SpreadWrite;
 use edgelag_sim::oracle::Cause;
@@ -17,7 +17,7 @@ use super::selection::{pick_typical, weighted_median};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StaleKey {
     /// The label of the case.
-    case: String,
+    case_label: String,
     /// The number of the trial.
     trial: u32,
     namespace: NamespaceIx,
@@ -41,20 +41,20 @@ pub struct TypicalRead {
 }
 
 /// The explanation may simulate this share of the operations of the run.
-const MAX_SHARE: f64 = 0.03;
+const BUDGET_FRACTION: f64 = 0.03;
 /// It may always simulate this many operations, which take about a hundredth of a second.
-const MIN_OPERATIONS: f64 = 6_000.0;
+const MIN_BUDGET: f64 = 6_000.0;
 /// A sampled trial has to be repeated in full, which takes a few seconds at this size.
 pub(super) const MAX_SAMPLED_OPERATIONS: f64 = 1.5e6;
 
 /// The trace ends when it has about this size, so that memory does not grow with the duration.
 const MAX_TRACE_BYTES: f64 = 16e6;
 /// The size of the steps of an operation on the traced key.
-const BYTES_OF_STEPS: f64 = 400.0;
+const TRACE_BYTES_PER_OPERATION: f64 = 400.0;
 /// The cost of a trial in which only one key is read, relative to the whole trial.
-const COST_OF_ONE_KEY: f64 = 0.3;
+const SINGLE_KEY_COST: f64 = 0.3;
 /// Among writes that probably caused this many stale reads, the first one is explained.
-const ENOUGH_READS: f64 = 10.0;
+const ENOUGH_STALE_READS: f64 = 10.0;
 /// A sample tries this many of the hottest keys, because each may have no measured write.
 const HOT_KEYS: u32 = 4;
 
@@ -62,21 +62,21 @@ impl StaleKey {
     /// Selects the key of the first sampled write that probably caused enough stale reads, or else
     /// of the write that caused most; `None` if no read is stale, or no write was followed until
     /// all locations served it.
-    pub fn new(outcome: &CaseTrials) -> Option<StaleKey> {
-        let case = outcome.case;
-        let trial = outcome.trials.first()?;
+    pub fn new(trials: &CaseTrials) -> Option<StaleKey> {
+        let case = trials.case;
+        let trial = trials.trials.first()?;
 
         let mut writes = Vec::new();
-        for (position, tally) in trial.namespaces.iter().enumerate() {
-            let namespace = NamespaceIx::from_position(position);
-            if case.namespaces[namespace].conflicts.merges() || tally.overdue.count() == 0 {
+        for (index, counters) in trial.namespaces.iter().enumerate() {
+            let namespace = NamespaceIx::from_position(index);
+            if case.namespaces[namespace].conflicts.merges() || counters.overdue.count() == 0 {
                 continue;
             }
-            for write in tally.spread.by_time_taken() {
-                writes.push(FollowedWrite {
+            for write in counters.spread.by_propagation_time() {
+                writes.push(TrackedWrite {
                     namespace,
                     key: write.key,
-                    stale_reads: stale_reads(case, namespace, write),
+                    stale_reads: expected_stale_reads(case, namespace, write),
                     complete_by: complete_by(write),
                 });
             }
@@ -84,14 +84,14 @@ impl StaleKey {
 
         let first_with_enough = writes
             .iter()
-            .filter(|write| write.stale_reads >= ENOUGH_READS)
+            .filter(|write| write.stale_reads >= ENOUGH_STALE_READS)
             .min_by_key(|write| write.complete_by);
-        let with_most = writes
+        let most_missed = writes
             .iter()
             .max_by(|a, b| a.stale_reads.total_cmp(&b.stale_reads));
         let write = match case.sample {
-            Some(_) => typical_by_weight(&writes)?,
-            None => first_with_enough.or(with_most)?,
+            Some(_) => weighted_median_write(&writes)?,
+            None => first_with_enough.or(most_missed)?,
         };
 
         let counts = trial.namespaces[write.namespace.index()].all.causes;
@@ -100,8 +100,8 @@ impl StaleKey {
             .max_by_key(|&cause| counts[cause as usize])?;
         Some(StaleKey {
             main_cause,
-            case: case.label.clone(),
-            trial: *outcome.numbers.first()?,
+            case_label: case.label.clone(),
+            trial: *trials.numbers.first()?,
             namespace: write.namespace,
             key: write.key,
             until: write.complete_by,
@@ -110,32 +110,32 @@ impl StaleKey {
 
     /// Explains a typical stale read of the key; `None` if it has none, or if this would take too
     /// long for a run with this many operations, or too much memory.
-    pub fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalRead> {
-        let position = scenario
+    pub fn explain(&self, scenario: &Scenario, run_operations: f64) -> Option<TypicalRead> {
+        let index = scenario
             .cases
             .iter()
-            .position(|case| case.label == self.case)?;
+            .position(|case| case.label == self.case_label)?;
 
-        let limit = trace_limit(&scenario.cases[position], self.namespace, self.key);
+        let limit = trace_limit(&scenario.cases[index], self.namespace, self.key);
         let until = self.until.min(limit);
 
-        let mut explanation = match self.explain_until(scenario, position, until, operations) {
+        let mut explanation = match self.explain_until(scenario, index, until, run_operations) {
             Some(early) if is_complete(&early.facts) => Some(early),
             _ if limit != Time::NEVER => return None,
-            _ => self.explain_until(scenario, position, Time::NEVER, operations),
+            _ => self.explain_until(scenario, index, Time::NEVER, run_operations),
         };
 
-        let is_sampled = scenario.cases[position].sample.is_some();
+        let is_sampled = scenario.cases[index].sample.is_some();
         if is_sampled
             && !explanation
                 .as_ref()
-                .is_some_and(|it| self.has_main_cause(it))
+                .is_some_and(|explanation| self.has_main_cause(explanation))
         {
-            explanation = self.explain_hot_key(scenario, position, operations);
+            explanation = self.explain_hot_key(scenario, index, run_operations);
         }
 
         Some(TypicalRead {
-            case: position,
+            case: index,
             trial: self.trial,
             explanation: explanation?,
         })
@@ -150,21 +150,22 @@ impl StaleKey {
     fn explain_hot_key(
         &self,
         scenario: &Scenario,
-        position: usize,
-        operations: f64,
+        index: usize,
+        run_operations: f64,
     ) -> Option<Explanation> {
-        let keys = scenario.cases[position].namespaces[self.namespace]
+        let keys = scenario.cases[index].namespaces[self.namespace]
             .catalog
             .count();
         for rank in (0..HOT_KEYS).take(keys) {
-            let hot = StaleKey {
+            let hot_key = StaleKey {
                 key: KeyId(rank),
                 ..self.clone()
             };
-            if let Some(found) = hot.explain_until(scenario, position, Time::NEVER, operations)
-                && self.has_main_cause(&found)
+            if let Some(explanation) =
+                hot_key.explain_until(scenario, index, Time::NEVER, run_operations)
+                && self.has_main_cause(&explanation)
             {
-                return Some(found);
+                return Some(explanation);
             }
         }
         None
@@ -174,13 +175,13 @@ impl StaleKey {
     fn explain_until(
         &self,
         scenario: &Scenario,
-        position: usize,
+        index: usize,
         until: Time,
-        operations: f64,
+        run_operations: f64,
     ) -> Option<Explanation> {
-        let case = &scenario.cases[position];
+        let case = &scenario.cases[index];
 
-        if !is_affordable(case, until, operations) {
+        if !is_affordable(case, until, run_operations) {
             return None;
         }
 
@@ -195,14 +196,14 @@ impl StaleKey {
         let steps = &traced.trace.steps;
         // The chart is clearest if the commit lies halfway between the fetch and the read.
         let pick = pick_typical(history, |read| {
-            let after = read.overdue().unwrap_or_default();
-            let fetched = find_served_value(read, steps).snapshot.read_at;
-            let before = read.begun.earlier_by(after).since(fetched);
+            let after = read.stale_by().unwrap_or_default();
+            let fetched_at = find_served_value(read, steps).response.read_at;
+            let before = read.started_at.earlier_by(after).since(fetched_at);
             before.as_nanos().abs_diff(after.as_nanos())
         })?;
         let read = &history.records[pick.record];
 
-        let single_case = scenario.single_case(position);
+        let single_case = scenario.single_case(index);
         Some(Explanation {
             pick,
             facts: ReadHistory::new(case, &single_case, history, read, steps),
@@ -211,7 +212,7 @@ impl StaleKey {
 }
 
 /// A write that a trial followed until all locations served it.
-struct FollowedWrite {
+struct TrackedWrite {
     namespace: NamespaceIx,
     key: KeyId,
     /// The expected number of reads that missed it.
@@ -221,8 +222,8 @@ struct FollowedWrite {
 
 /// The write that the median stale read has missed, if writes are ordered by the stale reads that
 /// each causes. A sample has chosen them by their weights, so they stand for all writes alike.
-fn typical_by_weight(writes: &[FollowedWrite]) -> Option<&FollowedWrite> {
-    let mut writes: Vec<&FollowedWrite> = writes.iter().collect();
+fn weighted_median_write(writes: &[TrackedWrite]) -> Option<&TrackedWrite> {
+    let mut writes: Vec<&TrackedWrite> = writes.iter().collect();
     writes.sort_by(|a, b| a.stale_reads.total_cmp(&b.stale_reads));
 
     let reads = writes.iter().map(|write| write.stale_reads.round() as u64);
@@ -231,23 +232,23 @@ fn typical_by_weight(writes: &[FollowedWrite]) -> Option<&FollowedWrite> {
 
 /// The expected number of reads of the key between the commit of a write and the time at which
 /// their location serves it.
-fn stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 {
+fn expected_stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 {
     let spec = &case.namespaces[namespace];
 
-    let mut reads_of_all_keys = 0.0;
-    for (&location, served) in spec.visibility.readers.iter().zip(&write.since) {
-        let delay = served.since(write.committed);
-        reads_of_all_keys += case.reads_at(namespace, location) * delay.as_secs_f64();
+    let mut total_reads = 0.0;
+    for (&location, visible_at) in spec.visibility.readers.iter().zip(&write.since) {
+        let delay = visible_at.since(write.committed);
+        total_reads += case.read_rate_at(namespace, location) * delay.as_secs_f64();
     }
 
     let popularity = spec.catalog.popularity();
-    popularity.share(write.key, write.committed) * reads_of_all_keys
+    popularity.fraction(write.key, write.committed) * total_reads
 }
 
 /// The time of a write's commit plus twice the time that it took until all locations served it.
 fn complete_by(write: &SpreadWrite) -> Time {
-    let served = write.since.iter().copied().max().unwrap_or(write.committed);
-    served + served.since(write.committed)
+    let visible_at = write.since.iter().copied().max().unwrap_or(write.committed);
+    visible_at + visible_at.since(write.committed)
 }
 
 /// Whether all replicas and the location of the read have received the missed write. Otherwise the
@@ -258,18 +259,20 @@ fn is_complete(facts: &ReadHistory) -> bool {
 
 /// Whether an explanation takes little time compared with a run with this many operations. It
 /// simulates the trial until the given time.
-fn is_affordable(case: &Case, until: Time, operations: f64) -> bool {
+fn is_affordable(case: &Case, until: Time, run_operations: f64) -> bool {
     if let Some(sample) = &case.sample {
         return sample.operations <= MAX_SAMPLED_OPERATIONS;
     }
 
-    let of_reads = if case.keys_are_independent() {
-        COST_OF_ONE_KEY
+    let cost_factor = if case.keys_are_independent() {
+        SINGLE_KEY_COST
     } else {
         1.0
     };
-    let of_time = until.since(case.begins()).as_secs_f64() / case.simulated_span().as_secs_f64();
-    case.operations() * of_reads * of_time.min(1.0) <= (operations * MAX_SHARE).max(MIN_OPERATIONS)
+    let time_fraction =
+        until.since(case.starts_at()).as_secs_f64() / case.simulated_span().as_secs_f64();
+    case.operations() * cost_factor * time_fraction.min(1.0)
+        <= (run_operations * BUDGET_FRACTION).max(MIN_BUDGET)
 }
 
 /// When the trace reaches [`MAX_TRACE_BYTES`]; [`Time::NEVER`] if the trial ends before, or is
@@ -280,18 +283,19 @@ pub(super) fn trace_limit(case: &Case, namespace: NamespaceIx, key: KeyId) -> Ti
     }
 
     let popularity = case.namespaces[namespace].catalog.popularity();
-    let of_namespace = case
+    let group_rates = case
         .clients(namespace)
-        .map(Population::operations_per_second);
-    let of_key = of_namespace.sum::<f64>() * popularity.share(key, Time::ZERO);
+        .map(ClientGroup::operations_per_second);
+    let key_rate = group_rates.sum::<f64>() * popularity.fraction(key, Time::ZERO);
     let recorded_rate = if case.keys_are_independent() {
-        Population::writes_per_second
+        ClientGroup::writes_per_second
     } else {
-        Population::operations_per_second
+        ClientGroup::operations_per_second
     };
-    let recorded: f64 = case.populations.iter().map(recorded_rate).sum();
+    let records_per_second: f64 = case.client_groups.iter().map(recorded_rate).sum();
 
-    let bytes_per_second = BYTES_OF_STEPS * of_key + size_of::<Record>() as f64 * recorded;
+    let bytes_per_second =
+        TRACE_BYTES_PER_OPERATION * key_rate + size_of::<Record>() as f64 * records_per_second;
     let span = Duration::from_secs_f64(MAX_TRACE_BYTES / bytes_per_second);
     if span >= case.duration.since(case.warmup) {
         return Time::NEVER;

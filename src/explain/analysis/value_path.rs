@@ -1,14 +1,14 @@
 //! Follows the value that a read returned back through the caches to the replicas.
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, Time, Version};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::Message;
 use edgelag_sim::oracle::ResponseSource;
-use edgelag_sim::{Payload, RequestTrace, Step, StepKind, Tier};
+use edgelag_sim::{Payload, StepKind, Tier, TraceId, TraceStep};
 
 use super::routing::ServingLocation;
-use super::timeline::{Holding, KeyTimeline, NodeId};
+use super::timeline::{HeldVersion, KeyTimeline, NodeId};
 
 /// The path of a value from the replicas to a read.
 #[derive(Clone, Debug, Default)]
@@ -20,9 +20,9 @@ pub struct ValuePath {
     /// The entry of the upper-tier cache, if that answered the fetch of another cache.
     pub(crate) upper: Option<CacheEntry>,
     /// The request that read the value from the replicas; `None` if a write left it in a cache.
-    pub(crate) origin: Option<RequestTrace>,
+    pub(crate) origin: Option<TraceId>,
     /// The response of the coordinator to this request.
-    pub replied: Option<Reply>,
+    pub reply: Option<Reply>,
     /// The replica responses that the coordinator had received, in order; empty if it holds the
     /// value itself.
     pub responses: Vec<ReplicaResponse>,
@@ -31,7 +31,7 @@ pub struct ValuePath {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CacheEntry {
     pub(crate) cache: NodeId,
-    pub held: Holding,
+    pub held: HeldVersion,
 }
 
 /// The response of a replica to a coordinator.
@@ -62,11 +62,11 @@ pub struct Reply {
 #[derive(Clone, Copy)]
 pub(super) struct ServedValue {
     /// The request that the location answered.
-    pub(super) request: RequestTrace,
+    pub(super) request: TraceId,
     /// The number of the sub-cache that it reached.
-    pub(super) sub: u16,
+    pub(super) sub_cache: u16,
     pub(super) source: ResponseSource,
-    pub(super) snapshot: Snapshot,
+    pub(super) response: ReadResponse,
 }
 
 impl ValuePath {
@@ -74,28 +74,28 @@ impl ValuePath {
         namespace: &Namespace,
         served: &ServingLocation,
         mut value: ServedValue,
-        steps: &[Step],
+        steps: &[TraceStep],
         timeline: &KeyTimeline,
     ) -> ValuePath {
         value.request = served.trace_id;
 
         let mut path = ValuePath::default();
         let mut tier = namespace.first_tier();
-        path.begin_at(tier, served, value, steps, timeline);
-        while let Some(behind) = namespace.tier_behind(tier) {
-            path.follow_through(namespace, behind, served, value.snapshot, steps, timeline);
-            tier = behind;
+        path.start_at(tier, served, value, steps, timeline);
+        while let Some(upstream) = namespace.upstream_tier(tier) {
+            path.extend_upstream(namespace, upstream, served, value.response, steps, timeline);
+            tier = upstream;
         }
 
         if let Some(origin) = path.origin {
-            path.replied = find_reply(steps, origin, value.snapshot);
-            let until = path.replied.map_or(served.left, |reply| reply.sent);
+            path.reply = find_reply(steps, origin, value.response);
+            let until = path.reply.map_or(served.left, |reply| reply.sent);
             path.responses = find_responses(steps, origin, until);
 
             // If neither has the value, a cache on the way has answered with that of another fetch.
-            let returned = value.snapshot.version.number();
-            let has_value = |response: &ReplicaResponse| response.version.number() == returned;
-            if path.replied.is_none() && !path.responses.iter().any(has_value) {
+            let version = value.response.version.number();
+            let has_value = |response: &ReplicaResponse| response.version.number() == version;
+            if path.reply.is_none() && !path.responses.iter().any(has_value) {
                 path.responses.clear();
             }
         }
@@ -128,25 +128,26 @@ impl ValuePath {
     }
 
     /// Begins the path with the first tier, which has answered the read.
-    fn begin_at(
+    fn start_at(
         &mut self,
         first: Tier,
         served: &ServingLocation,
         value: ServedValue,
-        steps: &[Step],
+        steps: &[TraceStep],
         timeline: &KeyTimeline,
     ) {
         match value.source {
             ResponseSource::Hit | ResponseSource::Revalidating | ResponseSource::StaleIfError => {
-                let is_this_cache = |cache| cache == NodeId::cache(first, served.at, value.sub);
-                let mut entry = find_entry(timeline, value.snapshot, served.left, is_this_cache);
+                let is_this_cache =
+                    |cache| cache == NodeId::cache(first, served.at, value.sub_cache);
+                let mut entry = find_entry(timeline, value.response, served.left, is_this_cache);
 
                 // The refresh may have stored the same value again while the response traveled.
                 if value.source == ResponseSource::Revalidating
-                    && let Some(begun) = find_start(steps, value.request)
+                    && let Some(started_at) = find_start(steps, value.request)
                 {
-                    let before = begun.earlier_by(Duration::from_nanos(1));
-                    entry = find_entry(timeline, value.snapshot, before, is_this_cache).or(entry);
+                    let before = started_at.earlier_by(Duration::from_nanos(1));
+                    entry = find_entry(timeline, value.response, before, is_this_cache).or(entry);
                 }
                 self.set_entry(first, entry);
                 self.origin = entry.and_then(|entry| entry.held.fetch);
@@ -160,13 +161,13 @@ impl ValuePath {
     }
 
     /// Continues the path with the tier that has answered its latest fetch.
-    fn follow_through(
+    fn extend_upstream(
         &mut self,
         namespace: &Namespace,
         tier: Tier,
         served: &ServingLocation,
-        snapshot: Snapshot,
-        steps: &[Step],
+        response: ReadResponse,
+        steps: &[TraceStep],
         timeline: &KeyTimeline,
     ) {
         let Some(fetch) = self.origin else { return };
@@ -176,18 +177,18 @@ impl ValuePath {
         };
 
         let joined = find_joined_fetch(steps, fetch, tier);
-        let own_fetch = joined.unwrap_or(fetch);
+        let upstream_fetch = joined.unwrap_or(fetch);
 
         // An entry that this very fetch has filled has only passed the value through.
-        let was_cached = snapshot.relayed_at > snapshot.read_at;
+        let was_cached = response.relayed_at > response.read_at;
         let is_this_cache = |cache: NodeId| (cache.tier, cache.location) == (Some(tier), location);
-        let entry = find_entry(timeline, snapshot, snapshot.relayed_at, is_this_cache)
-            .filter(|entry| was_cached && entry.held.fetch != Some(own_fetch));
+        let entry = find_entry(timeline, response, response.relayed_at, is_this_cache)
+            .filter(|entry| was_cached && entry.held.fetch != Some(upstream_fetch));
 
         self.set_entry(tier, entry);
         self.origin = match entry {
             Some(entry) => entry.held.fetch,
-            None => Some(own_fetch),
+            None => Some(upstream_fetch),
         };
     }
 }
@@ -195,14 +196,14 @@ impl ValuePath {
 /// Finds the last entry with the returned value that a matching cache stored by `until`.
 fn find_entry(
     timeline: &KeyTimeline,
-    snapshot: Snapshot,
+    response: ReadResponse,
     until: Time,
     is_this_cache: impl Fn(NodeId) -> bool,
 ) -> Option<CacheEntry> {
-    let has_value = |held: &&Holding| {
+    let has_value = |held: &&HeldVersion| {
         held.since <= until
             && (held.version.number(), held.read_at)
-                == (snapshot.version.number(), snapshot.read_at)
+                == (response.version.number(), response.read_at)
     };
     timeline
         .nodes
@@ -211,24 +212,26 @@ fn find_entry(
         .filter_map(|(&cache, node)| {
             Some(CacheEntry {
                 cache,
-                held: *node.holdings.iter().rfind(has_value)?,
+                held: *node.versions.iter().rfind(has_value)?,
             })
         })
         .max_by_key(|entry| entry.held.since)
 }
 
 /// When an answered read began.
-fn find_start(steps: &[Step], read: RequestTrace) -> Option<Time> {
-    steps.iter().find_map(|step| match step.what {
-        StepKind::Answered {
-            trace_id, begun, ..
+fn find_start(steps: &[TraceStep], read: TraceId) -> Option<Time> {
+    steps.iter().find_map(|step| match step.kind {
+        StepKind::ReadCompleted {
+            trace_id,
+            started_at: begun,
+            ..
         } if trace_id == read => Some(begun),
         _ => None,
     })
 }
 
-fn find_joined_fetch(steps: &[Step], request: RequestTrace, cache: Tier) -> Option<RequestTrace> {
-    steps.iter().find_map(|step| match step.what {
+fn find_joined_fetch(steps: &[TraceStep], request: TraceId, cache: Tier) -> Option<TraceId> {
+    steps.iter().find_map(|step| match step.kind {
         StepKind::Joined {
             trace_id,
             fetch,
@@ -238,13 +241,13 @@ fn find_joined_fetch(steps: &[Step], request: RequestTrace, cache: Tier) -> Opti
     })
 }
 
-fn find_reply(steps: &[Step], origin: RequestTrace, snapshot: Snapshot) -> Option<Reply> {
-    steps.iter().find_map(|step| match step.what {
+fn find_reply(steps: &[TraceStep], origin: TraceId, response: ReadResponse) -> Option<Reply> {
+    steps.iter().find_map(|step| match step.kind {
         StepKind::Replied {
             trace_id,
             at,
-            snapshot: reply,
-        } if trace_id == origin && reply.version.number() == snapshot.version.number() => {
+            response: reply,
+        } if trace_id == origin && reply.version.number() == response.version.number() => {
             Some(Reply { at, sent: step.at })
         }
         _ => None,
@@ -252,10 +255,10 @@ fn find_reply(steps: &[Step], origin: RequestTrace, snapshot: Snapshot) -> Optio
 }
 
 /// The responses of replicas to a request that had arrived at time `by`.
-fn find_responses(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<ReplicaResponse> {
+fn find_responses(steps: &[TraceStep], origin: TraceId, until: Time) -> Vec<ReplicaResponse> {
     let mut responses: Vec<ReplicaResponse> = steps
         .iter()
-        .filter_map(|step| match step.what {
+        .filter_map(|step| match step.kind {
             StepKind::Sent {
                 trace_id,
                 from: at,
@@ -267,7 +270,7 @@ fn find_responses(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<Replica
                         read_at,
                     }),
                 ..
-            } if trace_id == origin && arrived <= by => Some(ReplicaResponse {
+            } if trace_id == origin && arrived <= until => Some(ReplicaResponse {
                 replica,
                 at,
                 version,

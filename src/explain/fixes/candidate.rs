@@ -6,7 +6,7 @@ use std::rc::Rc;
 use itertools::Itertools;
 
 use edgelag_base::Duration;
-use edgelag_scenario::Scale;
+use edgelag_scenario::SettingScale;
 
 /// A change of a scenario.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -62,29 +62,29 @@ impl TimedFix {
 
 /// One change, with or without a time.
 #[derive(Clone)]
-pub enum Change {
+pub enum FixChange {
     /// It has nothing to solve for.
     Fixed(Fix),
     /// It has a time to solve for.
     Timed(TimedFix),
 }
 
-impl Change {
+impl FixChange {
     /// A time below `current`, and at least `minimum`; `None` if there is none.
     pub(super) fn shorter(
         current: Duration,
         minimum: Duration,
         apply: impl Fn(Duration) -> Fix + 'static,
-    ) -> Option<Change> {
+    ) -> Option<FixChange> {
         /// Shorter intervals and TTLs help little more, and take long to simulate.
         const SHORT: Duration = Duration::from_millis(100);
 
-        let part = |divisor| rounded(Duration::from_nanos(current.as_nanos() / divisor));
-        let shortest = part(100).min(SHORT).max(minimum);
+        let divided_by = |divisor| round_down(Duration::from_nanos(current.as_nanos() / divisor));
+        let shortest = divided_by(100).min(SHORT).max(minimum);
         (shortest < current).then(|| {
-            Change::Timed(TimedFix {
+            FixChange::Timed(TimedFix {
                 minimize: false,
-                guess: part(10).max(shortest),
+                guess: divided_by(10).max(shortest),
                 range: shortest..=current,
                 apply: Rc::new(apply),
             })
@@ -95,16 +95,16 @@ impl Change {
     pub(super) fn longer(
         current: Duration,
         margin: Duration,
-        reach: Duration,
+        max_increase: Duration,
         apply: impl Fn(Duration) -> Fix + 'static,
-    ) -> Change {
+    ) -> FixChange {
         const SHORTEST: Duration = Duration::from_millis(1);
 
-        let guess = rounded(current + margin).max(current);
-        Change::Timed(TimedFix {
+        let guess = round_down(current + margin).max(current);
+        FixChange::Timed(TimedFix {
             minimize: true,
             guess,
-            range: current.max(SHORTEST).min(guess)..=rounded(current + reach).max(guess),
+            range: current.max(SHORTEST).min(guess)..=round_down(current + max_increase).max(guess),
             apply: Rc::new(apply),
         })
     }
@@ -112,22 +112,22 @@ impl Change {
     /// The fix with the guess of its time.
     pub fn guess(&self) -> Fix {
         match self {
-            Change::Fixed(fix) => fix.clone(),
-            Change::Timed(timed) => timed.at(timed.guess),
+            FixChange::Fixed(fix) => fix.clone(),
+            FixChange::Timed(timed) => timed.at(timed.guess),
         }
     }
 
     /// The same change with more words after its name.
-    pub(super) fn with_suffix(self, suffix: String) -> Change {
+    pub(super) fn with_suffix(self, suffix: String) -> FixChange {
         let rename = move |fix: Fix| Fix {
             name: fix.name + &suffix,
             ..fix
         };
         match self {
-            Change::Fixed(fix) => Change::Fixed(rename(fix)),
-            Change::Timed(timed) => {
+            FixChange::Fixed(fix) => FixChange::Fixed(rename(fix)),
+            FixChange::Timed(timed) => {
                 let apply = timed.apply;
-                Change::Timed(TimedFix {
+                FixChange::Timed(TimedFix {
                     apply: Rc::new(move |time| rename(apply(time))),
                     ..timed
                 })
@@ -137,28 +137,28 @@ impl Change {
 }
 
 /// The changes that are tested together; at least one.
-pub struct Candidate(pub Vec<Change>);
+pub struct FixCandidate(pub Vec<FixChange>);
 
-impl From<Change> for Candidate {
-    fn from(change: Change) -> Candidate {
-        Candidate(vec![change])
+impl From<FixChange> for FixCandidate {
+    fn from(change: FixChange) -> FixCandidate {
+        FixCandidate(vec![change])
     }
 }
 
 /// A time as a setting has it, such as `4.8s`.
-pub(super) fn written(time: Duration) -> String {
-    Scale::Duration.write_near(time.as_secs_f64(), 1.0)
+pub(super) fn duration_setting(time: Duration) -> String {
+    SettingScale::Duration.format_rounded(time.as_secs_f64(), 1.0)
 }
 
 /// A time as a name has it, such as `4.8 s`. It is never rounded further than its setting.
-pub(super) fn spoken(time: Duration) -> String {
-    let mut text = written(time);
+pub(super) fn duration_label(time: Duration) -> String {
+    let mut text = duration_setting(time);
     text.insert(text.trim_end_matches(char::is_alphabetic).len(), ' ');
     text
 }
 
 /// A time with two significant digits.
-fn rounded(time: Duration) -> Duration {
+fn round_down(time: Duration) -> Duration {
     let nanos = time.as_nanos();
     let step = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(1));
     Duration::from_nanos(nanos / step * step)

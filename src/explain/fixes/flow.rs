@@ -13,14 +13,14 @@ use edgelag_model::workload::OpKind;
 use edgelag_scenario::quoted;
 use edgelag_sim::{FailedFlow, History};
 
-use super::candidate::{Candidate, Change, Fix, spoken, written};
+use super::candidate::{Fix, FixCandidate, FixChange, duration_label, duration_setting};
 use super::namespace::{self, Symptom};
 use crate::analysis::TrialContext;
 
 /// The retries that are proposed. Their waits double.
 const RETRIES: u8 = 3;
 /// The default of `retries.longest`.
-const LONGEST_BACKOFF: Duration = Duration::from_secs(20);
+const DEFAULT_MAX_BACKOFF: Duration = Duration::from_secs(20);
 
 /// The least time by which a guess lengthens a wait.
 const MIN_MARGIN: Duration = Duration::from_secs(1);
@@ -33,8 +33,11 @@ pub(super) fn candidates(
     context: &TrialContext,
     history: &History,
     flow: FlowIx,
-) -> Vec<Candidate> {
-    let failures = history.failed_flows.iter().filter(|it| it.flow == flow);
+) -> Vec<FixCandidate> {
+    let failures = history
+        .failed_flows
+        .iter()
+        .filter(|failure| failure.flow == flow);
     let failing = FailingFlow {
         context,
         history,
@@ -44,20 +47,20 @@ pub(super) fn candidates(
 
     let mut changes = Vec::new();
     let mut combinations = Vec::new();
-    if failing.has(&TOO_EARLY) {
-        changes.extend(failing.in_right_order());
-        changes.extend(failing.by_version());
+    if failing.fails_with(&TOO_EARLY) {
+        changes.extend(failing.reorder_writes());
+        changes.extend(failing.versioned_keys());
         changes.extend(failing.wait_between_writes());
         changes.extend(failing.wait_before_read());
         combinations = failing.combinations();
     }
-    if failing.has(&[FlowFailure::TooNew]) {
-        changes.extend(failing.keep(Duration::ZERO));
+    if failing.fails_with(&[FlowFailure::TooNew]) {
+        changes.extend(failing.keep_old_versions(Duration::ZERO));
     }
-    changes.extend(failing.changes_of_namespaces());
+    changes.extend(failing.namespace_changes());
     changes.extend(failing.retries());
 
-    let singles = changes.into_iter().map(Candidate::from);
+    let singles = changes.into_iter().map(FixCandidate::from);
     singles.chain(combinations).collect()
 }
 
@@ -74,23 +77,31 @@ impl FailingFlow<'_> {
         self.context.case
     }
 
-    fn has(&self, causes: &[FlowFailure]) -> bool {
-        self.failures.iter().any(|it| causes.contains(&it.cause))
+    fn fails_with(&self, causes: &[FlowFailure]) -> bool {
+        self.failures
+            .iter()
+            .any(|failure| causes.contains(&failure.cause))
     }
 
     fn fails_at(&self, step: usize, causes: &[FlowFailure]) -> bool {
-        let mut at_step = self.failures.iter().filter(|it| it.last_step() == step);
-        at_step.any(|it| causes.contains(&it.cause))
+        let mut at_step = self
+            .failures
+            .iter()
+            .filter(|failure| failure.last_step() == step);
+        at_step.any(|failure| causes.contains(&failure.cause))
     }
 
     /// Returns true if a step can tell that its version is too old, and read again.
-    fn can_react(&self, step: &FlowStep) -> bool {
+    fn can_detect_staleness(&self, step: &FlowStep) -> bool {
         step.kind == OpKind::Read && self.case().knows_required_version(self.flow, step)
     }
 
     /// A wait that outlasts the old values that most flows saw.
-    fn ample_wait(&self) -> Duration {
-        let ages = self.failures.iter().filter_map(|it| it.last().overdue());
+    fn suggested_wait(&self) -> Duration {
+        let ages = self
+            .failures
+            .iter()
+            .filter_map(|failure| failure.last().stale_by());
         let ages = ages.sorted().collect_vec();
         let age = ages.get(ages.len() * 9 / 10).copied().unwrap_or_default();
         (age + age).max(MIN_MARGIN)
@@ -101,24 +112,24 @@ impl FailingFlow<'_> {
         current: Duration,
         margin: Duration,
         apply: impl Fn(Duration) -> Fix + 'static,
-    ) -> Change {
-        Change::longer(current, margin, self.case().simulated_span(), apply)
+    ) -> FixChange {
+        FixChange::longer(current, margin, self.case().simulated_span(), apply)
     }
 
     /// Each change removes one cause, and may add another: after a wait between the writes, old
     /// versions are needed longer. Not every application can put versions into keys.
-    fn combinations(&self) -> Vec<Candidate> {
+    fn combinations(&self) -> Vec<FixCandidate> {
         let wait = self
             .wait_between_writes()
             .or_else(|| self.wait_before_read());
 
         let mut candidates = Vec::new();
-        for against_old_values in [self.by_version(), wait].into_iter().flatten() {
-            let keep = self.keep(self.ample_wait());
-            let changes = [self.in_right_order(), Some(against_old_values), keep];
-            candidates.push(Candidate(changes.into_iter().flatten().collect()));
+        for staleness_fix in [self.versioned_keys(), wait].into_iter().flatten() {
+            let keep = self.keep_old_versions(self.suggested_wait());
+            let changes = [self.reorder_writes(), Some(staleness_fix), keep];
+            candidates.push(FixCandidate(changes.into_iter().flatten().collect()));
         }
-        candidates.retain(|Candidate(changes)| changes.len() > 1);
+        candidates.retain(|FixCandidate(changes)| changes.len() > 1);
         candidates
     }
 
@@ -128,23 +139,26 @@ impl FailingFlow<'_> {
             self.case()
                 .flows
                 .iter()
-                .filter_map(move |it| WritePair::new(it, read))
+                .filter_map(move |writer| WritePair::new(writer, read))
         })
     }
 
     /// Writes each key before the one that refers to it.
-    fn in_right_order(&self) -> Option<Change> {
+    fn reorder_writes(&self) -> Option<FixChange> {
         let mut fixes = BTreeMap::new();
-        for pair in self.write_pairs().filter(|it| it.referring < it.needed) {
+        for pair in self
+            .write_pairs()
+            .filter(|pair| pair.referring < pair.referenced)
+        {
             // A read between the writes would require something else afterward.
             let WritePair {
                 writer,
-                needed,
+                referenced: needed,
                 referring,
             } = pair;
             if writer.steps[referring..needed]
                 .iter()
-                .any(|it| it.kind == OpKind::Read)
+                .any(|step| step.kind == OpKind::Read)
             {
                 continue;
             }
@@ -163,37 +177,38 @@ impl FailingFlow<'_> {
         }
 
         let name = fixes.values().next()?.name.clone();
-        Some(Change::Fixed(Fix {
+        Some(FixChange::Fixed(Fix {
             name,
             ..Fix::combined(fixes.values())
         }))
     }
 
-    fn by_version(&self) -> Option<Change> {
+    fn versioned_keys(&self) -> Option<FixChange> {
         let is_cached =
             |read: &DependentRead| self.case().namespaces[read.step.namespace].has_caches();
-        let reads = dependent_reads(self.flow)
-            .filter(|it| is_cached(it) && !it.is_by_version && self.can_react(it.step));
+        let reads = dependent_reads(self.flow).filter(|read| {
+            is_cached(read) && !read.is_by_version && self.can_detect_staleness(read.step)
+        });
         let keys: Vec<_> = reads
-            .map(|it| step_key(self.flow, it.index, "by_version"))
+            .map(|read| step_key(self.flow, read.index, "by_version"))
             .collect();
         (!keys.is_empty())
-            .then(|| Change::Fixed(Fix::new("version in the key", assign(&keys, "true"))))
+            .then(|| FixChange::Fixed(Fix::new("version in the key", assign(&keys, "true"))))
     }
 
-    fn wait_between_writes(&self) -> Option<Change> {
+    fn wait_between_writes(&self) -> Option<FixChange> {
         let pairs = self
             .write_pairs()
-            .filter(|it| it.writer.name != self.flow.name);
+            .filter(|pair| pair.writer.name != self.flow.name);
         let steps: Vec<_> = pairs
-            .map(|it| (it.writer, it.needed.max(it.referring)))
+            .map(|pair| (pair.writer, pair.referenced.max(pair.referring)))
             .collect();
         self.wait(&steps, "between the writes")
     }
 
     /// The steps after the first read that fails wait with it.
-    fn wait_before_read(&self) -> Option<Change> {
-        let read = dependent_reads(self.flow).find(|it| self.fails_at(it.index, &TOO_EARLY))?;
+    fn wait_before_read(&self) -> Option<FixChange> {
+        let read = dependent_reads(self.flow).find(|read| self.fails_at(read.index, &TOO_EARLY))?;
         if !self.case().knows_required_version(self.flow, read.step) {
             return None;
         }
@@ -201,7 +216,7 @@ impl FailingFlow<'_> {
     }
 
     /// Gives these steps the same `after`.
-    fn wait(&self, steps: &[(&Flow, usize)], path: &'static str) -> Option<Change> {
+    fn wait(&self, steps: &[(&Flow, usize)], path: &'static str) -> Option<FixChange> {
         let current = steps
             .iter()
             .map(|&(flow, index)| mean_wait(&flow.steps[index]))
@@ -211,19 +226,19 @@ impl FailingFlow<'_> {
             .map(|&(flow, index)| step_key(flow, index, "after"))
             .collect();
 
-        Some(self.longer(current, self.ample_wait(), move |time| {
+        Some(self.longer(current, self.suggested_wait(), move |time| {
             Fix::new(
-                format!("wait {} {path}", spoken(time)),
-                assign(&keys, &written(time)),
+                format!("wait {} {path}", duration_label(time)),
+                assign(&keys, &duration_setting(time)),
             )
         }))
     }
 
     /// Repeats the steps that fail.
-    fn retries(&self) -> Option<Change> {
+    fn retries(&self) -> Option<FixChange> {
         let steps = self.flow.steps.iter().enumerate().filter(|&(index, step)| {
             if step.kind == OpKind::Read && step.requirement.is_some() {
-                self.can_react(step)
+                self.can_detect_staleness(step)
                     && (self.fails_at(index, &TOO_EARLY)
                         || self.fails_at(index, &[FlowFailure::Error]))
             } else {
@@ -237,66 +252,72 @@ impl FailingFlow<'_> {
             return None;
         }
 
-        Some(
-            self.longer(Duration::ZERO, self.ample_wait().half(), move |backoff| {
-                let last =
+        Some(self.longer(
+            Duration::ZERO,
+            self.suggested_wait().half(),
+            move |backoff| {
+                let last_backoff =
                     Duration::from_nanos(backoff.as_nanos().saturating_mul(1 << (RETRIES - 1)));
-                let longest = if last > LONGEST_BACKOFF {
-                    format!(", longest = \"{}\"", written(last))
+                let longest = if last_backoff > DEFAULT_MAX_BACKOFF {
+                    format!(", longest = \"{}\"", duration_setting(last_backoff))
                 } else {
                     String::new()
                 };
                 // With jitter, half of the flows would give up earlier.
                 let rule = format!(
                     "{{ retries = {RETRIES}, backoff = \"{}\"{longest}, jitter = false }}",
-                    written(backoff)
+                    duration_setting(backoff)
                 );
                 Fix::new(
-                    format!("{RETRIES} retries, backoff {}", spoken(backoff)),
+                    format!("{RETRIES} retries, backoff {}", duration_label(backoff)),
                     assign(&keys, &rule),
                 )
-            }),
-        )
+            },
+        ))
     }
 
     /// Only for reads that require one version: `keep` would make the others require more. `delay`
     /// is the wait that another change adds.
-    fn keep(&self, delay: Duration) -> Option<Change> {
+    fn keep_old_versions(&self, delay: Duration) -> Option<FixChange> {
         let reads = || dependent_reads(self.flow).filter(|read| read.keep.is_some());
         let current = reads().filter_map(|read| read.keep).max()?;
         let keys: Vec<_> = reads()
-            .map(|it| step_key(self.flow, it.index, "keep"))
+            .map(|read| step_key(self.flow, read.index, "keep"))
             .collect();
 
-        let needed = self.failures.iter().filter_map(|it| it.keep_needed).max();
+        let needed = self
+            .failures
+            .iter()
+            .filter_map(|failure| failure.required_retention)
+            .max();
         let needed = needed.unwrap_or_default();
         let margin = (needed + needed + delay).max(MIN_MARGIN);
         Some(self.longer(current, margin, move |time| {
             Fix::new(
-                format!("keep old versions for {}", spoken(time)),
-                assign(&keys, &written(time)),
+                format!("keep old versions for {}", duration_label(time)),
+                assign(&keys, &duration_setting(time)),
             )
         }))
     }
 
     /// The fixes for the stale reads that made flows fail.
-    fn changes_of_namespaces(&self) -> Vec<Change> {
-        let mut behind = IndexSet::new();
+    fn namespace_changes(&self) -> Vec<FixChange> {
+        let mut stale_namespaces = IndexSet::new();
         for read in dependent_reads(self.flow) {
             if self.fails_at(read.index, &TOO_EARLY) {
-                behind.insert(read.step.namespace);
+                stale_namespaces.insert(read.step.namespace);
             }
             // A version is too new because the earlier step saw an old one.
             if read.earlier.kind == OpKind::Read
                 && self.fails_at(read.index, &[FlowFailure::TooNew])
             {
-                behind.insert(read.earlier.namespace);
+                stale_namespaces.insert(read.earlier.namespace);
             }
         }
 
         let namespaces = &self.case().namespaces;
         let mut changes = Vec::new();
-        for index in behind {
+        for index in stale_namespaces {
             let suffix = match namespaces.len() {
                 1 => String::new(),
                 _ => format!(" for {}", namespaces[index].name),
@@ -310,11 +331,11 @@ impl FailingFlow<'_> {
                 loses_updates: dependent_reads(self.flow).any(overwrites),
                 ..Symptom::for_namespace(self.history, index)
             };
-            let of_namespace = namespace::changes(self.context, self.history, symptom);
+            let namespace_changes = namespace::changes(self.context, self.history, symptom);
             changes.extend(
-                of_namespace
+                namespace_changes
                     .into_iter()
-                    .map(|it| it.with_suffix(suffix.clone())),
+                    .map(|change| change.with_suffix(suffix.clone())),
             );
         }
         changes
@@ -352,7 +373,7 @@ fn dependent_reads(flow: &Flow) -> impl Iterator<Item = DependentRead<'_>> {
 struct WritePair<'f> {
     writer: &'f Flow,
     /// The key of the read. It should be written first.
-    needed: usize,
+    referenced: usize,
     /// The key of the earlier step, which refers to the other.
     referring: usize,
 }
@@ -362,10 +383,10 @@ impl<'f> WritePair<'f> {
     fn new(writer: &'f Flow, read: DependentRead) -> Option<WritePair<'f>> {
         let pair = WritePair {
             writer,
-            needed: writer.step_that_writes(read.step.key)?,
-            referring: writer.step_that_writes(read.earlier.key)?,
+            referenced: writer.first_step_writing(read.step.key)?,
+            referring: writer.first_step_writing(read.earlier.key)?,
         };
-        (pair.needed != pair.referring).then_some(pair)
+        (pair.referenced != pair.referring).then_some(pair)
     }
 }
 
@@ -373,10 +394,10 @@ impl<'f> WritePair<'f> {
 fn swap_operations([a, b]: [&mut Table; 2]) {
     std::mem::swap(a, b);
     for key in ["at", "session", "after"] {
-        let of_a = b.remove(key).map(|value| (key.to_owned(), value));
-        let of_b = a.remove(key).map(|value| (key.to_owned(), value));
-        a.extend(of_a);
-        b.extend(of_b);
+        let a_entry = b.remove(key).map(|value| (key.to_owned(), value));
+        let b_entry = a.remove(key).map(|value| (key.to_owned(), value));
+        a.extend(a_entry);
+        b.extend(b_entry);
     }
 }
 

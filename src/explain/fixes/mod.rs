@@ -8,16 +8,16 @@ mod target;
 use edgelag_sim::History;
 
 use crate::analysis::{Example, TrialContext};
-pub use candidate::{Candidate, Change, Fix, TimedFix};
+pub use candidate::{Fix, FixCandidate, FixChange, TimedFix};
 use namespace::Symptom;
-pub use target::Target;
+pub use target::FixTarget;
 
 /// What to fix, and the candidates for it.
 pub struct FixPlan {
     /// What the fixes are to lower.
-    pub target: Target,
+    pub target: FixTarget,
     /// Only those that the users of the system can apply.
-    pub candidates: Vec<Candidate>,
+    pub candidates: Vec<FixCandidate>,
 }
 
 impl FixPlan {
@@ -32,11 +32,11 @@ impl FixPlan {
             };
             namespace::changes(context, history, symptom)
                 .into_iter()
-                .map(Candidate::from)
+                .map(FixCandidate::from)
                 .collect()
         };
         FixPlan {
-            target: Target::new(context.case, example),
+            target: FixTarget::new(context.case, example),
             candidates,
         }
     }

@@ -2,17 +2,17 @@
 
 use edgelag_base::{Duration, NamespaceIx, Probability};
 use edgelag_model::cache::{PurgeSpec, Tier, TierSpec};
-use edgelag_model::case::{Adjustable, Case, Namespace, Population};
+use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, Namespace};
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::replication::{
-    Ack, Acknowledge, BackupMode, Bounds, ConsensusRead, FanOut, PolicyKind, PrimaryBackupSpec,
-    QuorumSizes, ReadFrom, ReplicaLags, ReplicationSpec,
+    Ack, AckPoint, BackupMode, ConsensusRead, FanOut, PolicyKind, PrimaryBackupSpec, QuorumSizes,
+    ReadFrom, ReplicaLags, ReplicationSpec, StalenessBounds,
 };
 use edgelag_scenario::{SingleCase, preset_named, quoted};
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{History, Record};
 
-use super::candidate::{Change, Fix, spoken, written};
+use super::candidate::{Fix, FixChange, duration_label, duration_setting};
 use crate::analysis::TrialContext;
 use Owner::{Application, Customer, Vendor};
 
@@ -20,14 +20,14 @@ const SECOND: Duration = Duration::from_secs(1);
 
 /// A second purge has to come after a lagging replica has received the write. Lags of up to a few
 /// seconds are usual.
-const AFTER_LAG: Duration = Duration::from_secs(5);
+const REPLICATION_LAG_ALLOWANCE: Duration = Duration::from_secs(5);
 
 /// What goes wrong in a namespace, which decides the fixes that are worth a test.
 #[derive(Clone, Copy)]
 pub(super) struct Symptom {
     pub(super) namespace: NamespaceIx,
     /// The staleness of the stalest read.
-    pub(super) overdue: Duration,
+    pub(super) max_staleness: Duration,
     pub(super) loses_updates: bool,
 }
 
@@ -37,12 +37,12 @@ impl Symptom {
         let reads = history
             .records
             .iter()
-            .filter(|it| it.namespace == namespace);
-        let worst = reads.max_by_key(|read| read.overdue());
+            .filter(|record| record.namespace == namespace);
+        let worst = reads.max_by_key(|read| read.stale_by());
         Symptom {
             namespace,
             loses_updates: false,
-            overdue: worst.and_then(Record::overdue).unwrap_or_default(),
+            max_staleness: worst.and_then(Record::stale_by).unwrap_or_default(),
         }
     }
 }
@@ -53,14 +53,18 @@ enum Owner {
     /// The application, whatever the store.
     Application,
     /// The customer, if the service offers this choice.
-    Customer(Adjustable),
+    Customer(AdjustableSetting),
     Vendor,
 }
 
 /// The changes that the users of a namespace can make against its stale reads.
-pub(super) fn changes(context: &TrialContext, history: &History, read: Symptom) -> Vec<Change> {
-    let mut list = ChangeList::new(context, history, read);
-    if read.loses_updates {
+pub(super) fn changes(
+    context: &TrialContext,
+    history: &History,
+    symptom: Symptom,
+) -> Vec<FixChange> {
+    let mut list = ChangeList::new(context, history, symptom);
+    if symptom.loses_updates {
         list.add(
             Vendor,
             "compare-and-set",
@@ -68,8 +72,8 @@ pub(super) fn changes(context: &TrialContext, history: &History, read: Symptom) 
         );
         list.add(Vendor, "update at the owner", "updates=at-owner");
     }
-    if read.loses_updates || !list.causes.is_empty() {
-        list.add_alternative();
+    if symptom.loses_updates || !list.causes.is_empty() {
+        list.add_migration();
     }
     if list.causes.is_empty() {
         return list.changes;
@@ -78,31 +82,31 @@ pub(super) fn changes(context: &TrialContext, history: &History, read: Symptom) 
     list.add_caches();
     list.add_replication();
     list.add_change_stream();
-    list.add_for_own_writes();
+    list.add_read_your_writes();
     list.add_clocks();
-    list.add_without_hedges();
+    list.add_no_hedging();
     list.changes
 }
 
 struct ChangeList<'a> {
     context: &'a TrialContext<'a>,
     scenario: &'a SingleCase,
-    read: Symptom,
+    symptom: Symptom,
     namespace: &'a Namespace,
     /// The dotted key of the namespace in the scenario.
     path: String,
     /// The causes of all stale reads of the namespace in the trial.
     causes: Vec<Cause>,
-    changes: Vec<Change>,
+    changes: Vec<FixChange>,
 }
 
 impl<'a> ChangeList<'a> {
-    fn new(context: &'a TrialContext<'a>, history: &History, read: Symptom) -> Self {
-        let namespace = &context.case.namespaces[read.namespace];
+    fn new(context: &'a TrialContext<'a>, history: &History, symptom: Symptom) -> Self {
+        let namespace = &context.case.namespaces[symptom.namespace];
 
         let mut causes = Vec::new();
         for record in &history.records {
-            if record.namespace == read.namespace
+            if record.namespace == symptom.namespace
                 && let Some(cause) = record.cause()
                 && !causes.contains(&cause)
             {
@@ -113,7 +117,7 @@ impl<'a> ChangeList<'a> {
         ChangeList {
             context,
             scenario: context.single_case,
-            read,
+            symptom,
             namespace,
             path: format!("namespace.{}", quoted(&namespace.name)),
             causes,
@@ -131,24 +135,24 @@ impl<'a> ChangeList<'a> {
     }
 
     /// Adds a change, unless it is not allowed, changes nothing, or is listed already.
-    fn push(&mut self, owner: Owner, change: Change) {
+    fn push(&mut self, owner: Owner, change: FixChange) {
         let settings = change.guess().settings;
         let is_new = self
             .changes
             .iter()
-            .all(|it| it.guess().settings != settings);
+            .all(|other| other.guess().settings != settings);
         if self.allows(owner) && !settings.is_empty() && is_new {
             self.changes.push(change);
         }
     }
 
     fn add_all(&mut self, owner: Owner, name: &str, settings: Vec<String>) {
-        self.push(owner, Change::Fixed(Fix::new(name, settings)));
+        self.push(owner, FixChange::Fixed(Fix::new(name, settings)));
     }
 
     /// Adds a fix with one setting, whose key is relative to the namespace.
     fn add(&mut self, owner: Owner, name: &str, setting: &str) {
-        self.add_all(owner, name, vec![self.below(setting)]);
+        self.add_all(owner, name, vec![self.qualify(setting)]);
     }
 
     /// Adds a shorter time at full keys. Its name is `name` and the time.
@@ -160,10 +164,15 @@ impl<'a> ChangeList<'a> {
         current: Duration,
     ) {
         let apply = move |time| {
-            let settings = keys.iter().map(|key| format!("{key}={}", written(time)));
-            Fix::new(format!("{name} {}", spoken(time)), settings.collect())
+            let settings = keys
+                .iter()
+                .map(|key| format!("{key}={}", duration_setting(time)));
+            Fix::new(
+                format!("{name} {}", duration_label(time)),
+                settings.collect(),
+            )
         };
-        if let Some(change) = Change::shorter(current, Duration::ZERO, apply) {
+        if let Some(change) = FixChange::shorter(current, Duration::ZERO, apply) {
             self.push(owner, change);
         }
     }
@@ -171,25 +180,25 @@ impl<'a> ChangeList<'a> {
     /// The same for a key below the namespace, if the scenario sets it.
     fn add_shorter_at(&mut self, owner: Owner, name: &'static str, key: &str) {
         if let Some(current) = self.value_at(key) {
-            self.add_shorter(owner, name, vec![self.below(key)], current);
+            self.add_shorter(owner, name, vec![self.qualify(key)], current);
         }
     }
 
-    fn below(&self, key: &str) -> String {
+    fn qualify(&self, key: &str) -> String {
         format!("{}.{key}", self.path)
     }
 
     /// The value of a key below the namespace; `None` if the scenario does not set it.
     fn value_at<T: serde::de::DeserializeOwned>(&self, key: &str) -> Option<T> {
-        self.scenario.read(&self.below(key))
+        self.scenario.read(&self.qualify(key))
     }
 
     fn toml_at(&self, key: &str) -> Option<String> {
-        self.scenario.toml_at(&self.below(key))
+        self.scenario.toml_at(&self.qualify(key))
     }
 
     /// Adds a move to the vendor's more consistent product.
-    fn add_alternative(&mut self) {
+    fn add_migration(&mut self) {
         let limits = self.namespace.limits.as_ref();
         let Some(system) = limits.and_then(|limits| limits.alternative.as_deref()) else {
             return;
@@ -201,7 +210,7 @@ impl<'a> ChangeList<'a> {
             .assignments_to_switch(&self.namespace.name, system);
         self.push(
             Application,
-            Change::Fixed(Fix {
+            FixChange::Fixed(Fix {
                 is_migration: true,
                 ..Fix::new(name, settings)
             }),
@@ -225,7 +234,7 @@ impl<'a> ChangeList<'a> {
     }
 
     /// The usual ways to let users see their own writes.
-    fn add_for_own_writes(&mut self) {
+    fn add_read_your_writes(&mut self) {
         if self.namespace.policy.initial_leader().is_some() {
             self.add_token("session token", "primary");
             self.add_primary_after_write();
@@ -240,53 +249,58 @@ impl<'a> ChangeList<'a> {
 
         let case = self.context.case;
         let mut keys: Vec<String> = Vec::new();
-        for clients in case.clients(self.read.namespace) {
-            if let Some(step) = clients.step
+        for group in case.clients(self.symptom.namespace) {
+            if let Some(step) = group.step
                 && case.flows[step.flow].requires_own_write(step.index)
-                && knows_version(case, clients)
+                && knows_version(case, group)
             {
                 keys.push(format!(
                     "client.{}.primary_after_write",
-                    quoted(&clients.name)
+                    quoted(&group.name)
                 ));
             }
         }
 
         let times = keys.iter().filter_map(|key| self.scenario.read(key));
         let current = times.max().unwrap_or(Duration::ZERO);
-        let margin = (self.read.overdue + self.read.overdue).max(SECOND);
-        let change = Change::longer(current, margin, case.simulated_span(), move |time| {
-            let settings = keys.iter().map(|key| format!("{key}={}", written(time)));
+        let margin = (self.symptom.max_staleness + self.symptom.max_staleness).max(SECOND);
+        let change = FixChange::longer(current, margin, case.simulated_span(), move |time| {
+            let settings = keys
+                .iter()
+                .map(|key| format!("{key}={}", duration_setting(time)));
             Fix::new(
-                format!("primary for {} after a write", spoken(time)),
+                format!("primary for {} after a write", duration_label(time)),
                 settings.collect(),
             )
         });
 
         // The shortest pin that passes would just cover the flow's `after`, and not the lag.
-        self.push(Customer(Adjustable::Reads), Change::Fixed(change.guess()));
+        self.push(
+            Customer(AdjustableSetting::Reads),
+            FixChange::Fixed(change.guess()),
+        );
     }
 
     fn add_token(&mut self, name: &str, when_behind: &str) {
         let case = self.context.case;
-        let could_carry = case.clients(self.read.namespace).any(|clients| {
-            clients
+        let can_carry_token = case.clients(self.symptom.namespace).any(|group| {
+            group
                 .sessions
                 .as_ref()
                 .is_some_and(|sessions| sessions.users.is_some())
-                || knows_version(case, clients)
+                || knows_version(case, group)
         });
-        if could_carry && self.toml_at("token").is_none() {
+        if can_carry_token && self.toml_at("token").is_none() {
             let setting = format!("token.when_behind={when_behind}");
-            self.add(Customer(Adjustable::Token), name, &setting);
+            self.add(Customer(AdjustableSetting::Token), name, &setting);
         }
     }
 
-    fn add_without_hedges(&mut self) {
+    fn add_no_hedging(&mut self) {
         let mut settings = Vec::new();
-        for clients in self.context.case.clients(self.read.namespace) {
-            if clients.hedge.is_some() {
-                let path = format!("client.{}", quoted(&clients.name));
+        for group in self.context.case.clients(self.symptom.namespace) {
+            if group.hedge.is_some() {
+                let path = format!("client.{}", quoted(&group.name));
                 settings.extend(self.scenario.assignment_to_remove(&path, "hedge"));
             }
         }
@@ -309,25 +323,25 @@ impl CacheTier {
         purge.map_or(Duration::ZERO, |purge| purge.batch)
     }
 
-    fn below(&self, key: &str) -> String {
+    fn qualify(&self, key: &str) -> String {
         format!("{}.{key}", self.path)
     }
 
     /// The settings for a shorter TTL. A refresh before expiry that no longer fits keeps its share
     /// of the TTL, and "not found" is kept no longer than a value.
-    fn with_ttl(&self, ttl: Duration) -> Vec<String> {
-        let mut settings = vec![self.below(&format!("ttl={}", written(ttl)))];
+    fn ttl_settings(&self, ttl: Duration) -> Vec<String> {
+        let mut settings = vec![self.qualify(&format!("ttl={}", duration_setting(ttl)))];
 
         let refresh_ahead = self.rules.refresh_ahead;
         if refresh_ahead > Duration::ZERO && refresh_ahead >= ttl {
-            let share =
+            let fraction =
                 refresh_ahead.as_secs_f64() / self.rules.lifetimes().mean_fresh.as_secs_f64();
-            let scaled = ttl.mul_f64(share);
-            settings.push(self.below(&format!("refresh_ahead={}", written(scaled))));
+            let scaled = ttl.mul_f64(fraction);
+            settings.push(self.qualify(&format!("refresh_ahead={}", duration_setting(scaled))));
         }
 
         if self.rules.negative_ttl > Some(ttl) {
-            settings.push(self.below(&format!("negative_ttl={}", written(ttl))));
+            settings.push(self.qualify(&format!("negative_ttl={}", duration_setting(ttl))));
         }
         settings
     }
@@ -339,7 +353,7 @@ impl ChangeList<'_> {
         self.add_purges();
         for tier in self.tiers() {
             if let Some(interval) = tier.rules.refresh_every {
-                let key = tier.below("refresh_every");
+                let key = tier.qualify("refresh_every");
                 self.add_shorter(Application, "refresh interval", vec![key], interval);
             }
         }
@@ -348,10 +362,10 @@ impl ChangeList<'_> {
 
         if let Some(setting) = self
             .scenario
-            .assignment_to_remove(&self.below("cache"), "upper")
+            .assignment_to_remove(&self.qualify("cache"), "upper")
         {
             self.add_all(
-                Customer(Adjustable::Caching),
+                Customer(AdjustableSetting::Caching),
                 "no upper cache",
                 vec![setting],
             );
@@ -360,7 +374,7 @@ impl ChangeList<'_> {
 
     fn tier(&self, tier: Tier) -> Option<CacheTier> {
         Some(CacheTier {
-            path: self.below(&format!("cache.{}", tier.name())),
+            path: self.qualify(&format!("cache.{}", tier.name())),
             rules: self.namespace.tier(tier)?.clone(),
         })
     }
@@ -368,14 +382,14 @@ impl ChangeList<'_> {
     fn tiers(&self) -> Vec<CacheTier> {
         Tier::ALL
             .into_iter()
-            .filter_map(|it| self.tier(it))
+            .filter_map(|tier| self.tier(tier))
             .collect()
     }
 
     /// A key or a setting in each tier to which it applies.
     fn in_tiers(&self, setting: &str, applies: impl Fn(&TierSpec) -> bool) -> Vec<String> {
         let tiers = self.tiers().into_iter().filter(|tier| applies(&tier.rules));
-        tiers.map(|tier| tier.below(setting)).collect()
+        tiers.map(|tier| tier.qualify(setting)).collect()
     }
 
     /// Adds a fix that changes each existing purge that has a weakness.
@@ -384,44 +398,47 @@ impl ChangeList<'_> {
         owner: Owner,
         name: &str,
         setting: &str,
-        is_weak: fn(&PurgeSpec) -> bool,
+        needs_fix: fn(&PurgeSpec) -> bool,
     ) {
-        let settings = self.in_tiers(setting, |it| it.purge.as_ref().is_some_and(is_weak));
+        let settings = self.in_tiers(setting, |spec| spec.purge.as_ref().is_some_and(needs_fix));
         self.add_all(owner, name, settings);
     }
 
     fn add_purges(&mut self) {
-        let owner = Customer(Adjustable::Purge);
+        let owner = Customer(AdjustableSetting::Purge);
 
-        let mut in_front = self
+        let mut front_tiers = self
             .tier(Tier::Local)
             .into_iter()
             .chain(self.tier(Tier::Edge));
-        let name = if in_front.all(|tier| tier.rules.purge.is_some()) {
+        let name = if front_tiers.all(|tier| tier.rules.purge.is_some()) {
             "purge the upper cache too"
         } else {
             "purge on each write"
         };
-        let settings = self.in_tiers("purge={ by = \"key\" }", |it| it.purge.is_none());
+        let settings = self.in_tiers("purge={ by = \"key\" }", |spec| spec.purge.is_none());
         self.add_all(owner, name, settings);
 
-        let delay = self.delay_of_second_purge();
+        let delay = self.second_purge_delay();
         self.add_to_purges(
             owner,
-            &format!("second purge after {}", spoken(delay)),
-            &format!("purge.repeat_after={}", written(delay)),
+            &format!("second purge after {}", duration_label(delay)),
+            &format!("purge.repeat_after={}", duration_setting(delay)),
             |purge| purge.repeat_after.is_none(),
         );
-        self.add_to_purges(owner, "hard purges", "purge.soft=false", |it| it.soft);
-        self.add_to_purges(Vendor, "purges cancel fetches", "purge.lease=true", |it| {
-            !it.lease
-        });
+        self.add_to_purges(owner, "hard purges", "purge.soft=false", |purge| purge.soft);
+        self.add_to_purges(
+            Vendor,
+            "purges cancel fetches",
+            "purge.lease=true",
+            |purge| !purge.lease,
+        );
 
         // An edge that is purged before the upper tier fetches the old value again.
-        let is_batched = |it: &TierSpec| {
-            it.purge
+        let is_batched = |spec: &TierSpec| {
+            spec.purge
                 .as_ref()
-                .is_some_and(|it| it.batch > Duration::ZERO)
+                .is_some_and(|purge| purge.batch > Duration::ZERO)
         };
         let longest = self.tiers().iter().map(CacheTier::purge_batch).max();
         let keys = self.in_tiers("purge.batch", is_batched);
@@ -434,9 +451,9 @@ impl ChangeList<'_> {
     }
 
     /// A second purge helps once nothing behind the cache has the old value any more.
-    fn delay_of_second_purge(&self) -> Duration {
-        let behind = self.tiers().into_iter().skip(1);
-        let unpurged = behind.filter(|tier| tier.rules.purge.is_none());
+    fn second_purge_delay(&self) -> Duration {
+        let upstream = self.tiers().into_iter().skip(1);
+        let unpurged = upstream.filter(|tier| tier.rules.purge.is_none());
         let longest_ttl = unpurged.map(|tier| tier.rules.lifetimes().max_fresh).max();
         if let Some(ttl) = longest_ttl.filter(|&ttl| ttl < Duration::MAX) {
             return ttl + SECOND;
@@ -444,34 +461,44 @@ impl ChangeList<'_> {
 
         let upper_batch = self
             .tier(Tier::Upper)
-            .map_or(Duration::ZERO, |it| it.purge_batch());
+            .map_or(Duration::ZERO, |tier| tier.purge_batch());
         let may_lag = self.namespace.placement.count() > 1;
-        upper_batch + if may_lag { AFTER_LAG } else { SECOND }
+        upper_batch
+            + if may_lag {
+                REPLICATION_LAG_ALLOWANCE
+            } else {
+                SECOND
+            }
     }
 
     fn add_ttls(&mut self) {
         self.add_ttl(Application, "local TTL", &[Tier::Local], Duration::ZERO);
 
         // The TTLs in the rows of a trace replace those of the scenario.
-        let clients = self.context.case.clients(self.read.namespace);
+        let clients = self.context.case.clients(self.symptom.namespace);
         if clients
-            .filter_map(|it| it.trace.as_ref())
-            .any(|it| it.counts.with_ttl > 0)
+            .filter_map(|group| group.trace.as_ref())
+            .any(|trace| trace.counts.with_ttl > 0)
         {
             return;
         }
 
         let minimum = self.namespace.min_ttl();
-        let caching = Customer(Adjustable::Caching);
+        let caching = Customer(AdjustableSetting::Caching);
         if self.tiers_share_ttl() {
             self.add_ttl(
-                Customer(Adjustable::Ttl),
+                Customer(AdjustableSetting::Ttl),
                 "TTL",
                 &[Tier::Edge, Tier::Upper],
                 minimum,
             );
         } else {
-            self.add_ttl(Customer(Adjustable::Ttl), "TTL", &[Tier::Edge], minimum);
+            self.add_ttl(
+                Customer(AdjustableSetting::Ttl),
+                "TTL",
+                &[Tier::Edge],
+                minimum,
+            );
             self.add_ttl(caching, "upper TTL", &[Tier::Upper], Duration::ZERO);
         }
 
@@ -487,7 +514,7 @@ impl ChangeList<'_> {
     /// Whether one setting governs the TTLs of both tiers: if they are equal, as for `--set ttl=…`,
     /// or if the customers of a service choose a TTL, but have no say about its tiers.
     fn tiers_share_ttl(&self) -> bool {
-        if !self.allows(Customer(Adjustable::Caching)) {
+        if !self.allows(Customer(AdjustableSetting::Caching)) {
             return true;
         }
         let ttl = |tier| self.namespace.tier(tier).map(|rules| rules.ttl.mean);
@@ -496,18 +523,21 @@ impl ChangeList<'_> {
 
     /// Shortens the TTL of the first of these tiers, and those of the others to the same time.
     fn add_ttl(&mut self, owner: Owner, name: &'static str, tiers: &[Tier], minimum: Duration) {
-        let tiers: Vec<CacheTier> = tiers.iter().filter_map(|&it| self.tier(it)).collect();
+        let tiers: Vec<CacheTier> = tiers.iter().filter_map(|&tier| self.tier(tier)).collect();
         let Some(first) = tiers.first() else { return };
         let current = self.ttl_to_shorten(&first.rules);
 
         let apply = move |ttl| {
             let longer = tiers
                 .iter()
-                .filter(|it| it.rules.lifetimes().mean_fresh > ttl);
-            let settings = longer.flat_map(|tier| tier.with_ttl(ttl));
-            Fix::new(format!("{name} {}", spoken(ttl)), settings.collect())
+                .filter(|tier| tier.rules.lifetimes().mean_fresh > ttl);
+            let settings = longer.flat_map(|tier| tier.ttl_settings(ttl));
+            Fix::new(
+                format!("{name} {}", duration_label(ttl)),
+                settings.collect(),
+            )
         };
-        if let Some(change) = Change::shorter(current, minimum, apply) {
+        if let Some(change) = FixChange::shorter(current, minimum, apply) {
             self.push(owner, change);
         }
     }
@@ -527,17 +557,17 @@ impl ChangeList<'_> {
     fn add_bypass(&mut self) {
         let mut settings = Vec::new();
         for tier in self.tiers() {
-            settings.extend(tier.with_ttl(Duration::ZERO));
+            settings.extend(tier.ttl_settings(Duration::ZERO));
             if tier.rules.stale_while_revalidate > Duration::ZERO {
-                settings.push(tier.below("stale_while_revalidate=0s"));
+                settings.push(tier.qualify("stale_while_revalidate=0s"));
             }
             // A read that joins an earlier fetch can still get an old value.
             if tier.rules.coalesce {
-                settings.push(tier.below("coalesce=false"));
+                settings.push(tier.qualify("coalesce=false"));
             }
         }
         self.add_all(
-            Customer(Adjustable::Bypass),
+            Customer(AdjustableSetting::Bypass),
             "reads bypass the caches",
             settings,
         );
@@ -546,38 +576,38 @@ impl ChangeList<'_> {
     /// Switches off each feature of the caches that made a read stale, and switches on what may
     /// help.
     fn add_cache_rules(&mut self) {
-        let mut switch_off = |cause, name, setting, is_on: fn(&TierSpec) -> bool| {
+        let mut disable = |cause, name, setting, is_enabled: fn(&TierSpec) -> bool| {
             if self.causes.contains(&cause) {
                 self.add_all(
-                    Customer(Adjustable::Caching),
+                    Customer(AdjustableSetting::Caching),
                     name,
-                    self.in_tiers(setting, is_on),
+                    self.in_tiers(setting, is_enabled),
                 );
             }
         };
-        switch_off(
+        disable(
             Cause::Revalidating,
             "no stale-while-revalidate",
             "stale_while_revalidate=0s",
-            |it| it.stale_while_revalidate > Duration::ZERO,
+            |spec| spec.stale_while_revalidate > Duration::ZERO,
         );
-        switch_off(
+        disable(
             Cause::StaleIfError,
             "no stale-if-error",
             "stale_if_error=0s",
-            |it| it.stale_if_error > Duration::ZERO,
+            |spec| spec.stale_if_error > Duration::ZERO,
         );
-        switch_off(
+        disable(
             Cause::NegativeEntry,
             "no caching of \"not found\"",
             "negative=false",
-            |it| it.negative,
+            |spec| spec.negative,
         );
-        switch_off(
+        disable(
             Cause::Coalesced,
             "no request coalescing",
             "coalesce=false",
-            |it| it.coalesce,
+            |spec| spec.coalesce,
         );
 
         if let Some(first) = self.tiers().first()
@@ -586,7 +616,7 @@ impl ChangeList<'_> {
             self.add_all(
                 Vendor,
                 "write-through",
-                vec![first.below("write_through=1")],
+                vec![first.qualify("write_through=1")],
             );
         }
     }
@@ -608,13 +638,17 @@ impl ChangeList<'_> {
             ReplicationSpec::Consensus(policy) => {
                 if matches!(policy.reads, ConsensusRead::Past(_)) {
                     let setting = "replication.consensus.reads=follower";
-                    self.add(Customer(Adjustable::Reads), "no historical reads", setting);
+                    self.add(
+                        Customer(AdjustableSetting::Reads),
+                        "no historical reads",
+                        setting,
+                    );
                 }
                 if matches!(
                     policy.reads,
                     ConsensusRead::Local | ConsensusRead::Secondary | ConsensusRead::Past(_)
                 ) {
-                    self.add_reads_at_leader();
+                    self.add_leader_reads();
                 }
                 if matches!(
                     policy.reads,
@@ -627,7 +661,7 @@ impl ChangeList<'_> {
                 if stores.ack != Ack::All && self.namespace.placement.count() > 1 {
                     let setting = "replication.stores.ack=all";
                     self.add(
-                        Customer(Adjustable::Writes),
+                        Customer(AdjustableSetting::Writes),
                         "wait for all replicas",
                         setting,
                     );
@@ -635,12 +669,12 @@ impl ChangeList<'_> {
             }
             ReplicationSpec::Gossip(_) => {
                 let key = "replication.gossip.every";
-                self.add_shorter_at(Customer(Adjustable::Interval), "gossip every", key);
+                self.add_shorter_at(Customer(AdjustableSetting::Interval), "gossip every", key);
             }
             ReplicationSpec::Single(_) | ReplicationSpec::Custom(_) => {}
         }
 
-        self.add_lasting_tombstones();
+        self.add_tombstone_retention();
     }
 
     /// For R and for W: the smallest value with which quorums overlap, and the next larger value.
@@ -653,7 +687,7 @@ impl ChangeList<'_> {
         for size in larger_quorums(r, w, n) {
             let setting = format!("replication.quorum.r={size}");
             self.add(
-                Customer(Adjustable::Reads),
+                Customer(AdjustableSetting::Reads),
                 &format!("R = {size}"),
                 &setting,
             );
@@ -661,7 +695,7 @@ impl ChangeList<'_> {
         for size in larger_quorums(w, r, n) {
             let setting = format!("replication.quorum.w={size}");
             self.add(
-                Customer(Adjustable::Writes),
+                Customer(AdjustableSetting::Writes),
                 &format!("W = {size}"),
                 &setting,
             );
@@ -671,7 +705,11 @@ impl ChangeList<'_> {
     fn add_primary_backup(&mut self, policy: &PrimaryBackupSpec) {
         if policy.read_from != ReadFrom::Primary && self.namespace.placement.count() > 1 {
             let setting = "replication.primary-backup.read_from=primary";
-            self.add(Customer(Adjustable::Reads), "read at the primary", setting);
+            self.add(
+                Customer(AdjustableSetting::Reads),
+                "read at the primary",
+                setting,
+            );
             self.add_bounds("primary-backup", policy.bounds);
         }
         self.add_wait_for_replay(policy);
@@ -683,13 +721,13 @@ impl ChangeList<'_> {
     /// Backups that acknowledge on receipt can be stale, however many a write waits for.
     fn add_wait_for_replay(&mut self, policy: &PrimaryBackupSpec) {
         let lags = self.namespace.policy.lags();
-        if policy.acknowledge == Acknowledge::Received
+        if policy.acknowledge == AckPoint::Received
             && lags.is_some_and(ReplicaLags::delays_any_replay)
         {
             let settings = ["mode=synchronous", "acknowledge=applied"]
-                .map(|setting| self.below(&format!("replication.primary-backup.{setting}")));
+                .map(|setting| self.qualify(&format!("replication.primary-backup.{setting}")));
             let name = "wait until all replicas have applied a write";
-            self.add_all(Customer(Adjustable::Writes), name, settings.to_vec());
+            self.add_all(Customer(AdjustableSetting::Writes), name, settings.to_vec());
         }
     }
 
@@ -700,7 +738,7 @@ impl ChangeList<'_> {
         if policy.mode != BackupMode::Synchronous && backups > u16::from(self.allows(Vendor)) {
             let setting = "replication.primary-backup.mode=synchronous";
             self.add(
-                Customer(Adjustable::Writes),
+                Customer(AdjustableSetting::Writes),
                 "wait for all replicas",
                 setting,
             );
@@ -713,7 +751,7 @@ impl ChangeList<'_> {
 
     /// A primary that is cut off loses all that it accepts, so it should stop early.
     fn add_fence(&mut self) {
-        let mut faults = self.context.case.faults_affecting(self.read.namespace);
+        let mut faults = self.context.case.faults_affecting(self.symptom.namespace);
         if self.causes.contains(&Cause::Promotion)
             && faults.any(|(_, fault)| matches!(fault.effect, FaultEffect::Link { .. }))
             && let Some(promote_after) =
@@ -724,39 +762,50 @@ impl ChangeList<'_> {
                 .value_at(key)
                 .unwrap_or(promote_after)
                 .min(promote_after);
-            self.add_shorter(Vendor, "fence after", vec![self.below(key)], current);
+            self.add_shorter(Vendor, "fence after", vec![self.qualify(key)], current);
         }
     }
 
     /// Bounds are only valid for reads at followers, so they go.
-    fn add_reads_at_leader(&mut self) {
-        let policy = self.below("replication.consensus");
+    fn add_leader_reads(&mut self) {
+        let policy = self.qualify("replication.consensus");
         let mut settings = Vec::from_iter(self.scenario.assignment_to_remove(&policy, "bounds"));
         settings.push(format!("{policy}.reads=lease"));
-        self.add_all(Customer(Adjustable::Reads), "read at the leader", settings);
+        self.add_all(
+            Customer(AdjustableSetting::Reads),
+            "read at the leader",
+            settings,
+        );
     }
 
     /// Bounds the lag to less than the present bound, and than the lag of the read.
-    fn add_bounds(&mut self, policy: &str, bounds: Option<Bounds>) {
-        let overdue = self.read.overdue;
-        let bound = bounds.and_then(|bounds| bounds.age).unwrap_or(overdue);
-        let keys = vec![self.below(&format!("replication.{policy}.bounds.age"))];
+    fn add_bounds(&mut self, policy: &str, bounds: Option<StalenessBounds>) {
+        let max_staleness = self.symptom.max_staleness;
+        let bound = bounds
+            .and_then(|bounds| bounds.age)
+            .unwrap_or(max_staleness);
+        let keys = vec![self.qualify(&format!("replication.{policy}.bounds.age"))];
         self.add_shorter(
-            Customer(Adjustable::Bounds),
+            Customer(AdjustableSetting::Bounds),
             "lag bounded to",
             keys,
-            bound.min(overdue),
+            bound.min(max_staleness),
         );
     }
 
     fn add_fan_out(&mut self, policy: &str, fan_out: FanOut) {
         if let FanOut::Pull(interval) = fan_out {
-            let keys = vec![self.below(&format!("replication.{policy}.fan_out.pull"))];
-            self.add_shorter(Customer(Adjustable::Interval), "pull every", keys, interval);
+            let keys = vec![self.qualify(&format!("replication.{policy}.fan_out.pull"))];
+            self.add_shorter(
+                Customer(AdjustableSetting::Interval),
+                "pull every",
+                keys,
+                interval,
+            );
         }
     }
 
-    fn add_lasting_tombstones(&mut self) {
+    fn add_tombstone_retention(&mut self) {
         let seconds = self.context.case.simulated_span().as_secs_f64().ceil();
         for key in ["gossip.tombstones", "quorum.anti_entropy.tombstones"] {
             let key = format!("replication.{key}");
@@ -768,16 +817,16 @@ impl ChangeList<'_> {
 }
 
 /// Useful sizes above `size` for a quorum, if the other quorum has the size `other`.
-fn larger_quorums(size: u16, other: u16, copies: u16) -> impl Iterator<Item = u16> {
-    let overlapping = copies.saturating_sub(other) + 1;
+fn larger_quorums(size: u16, other: u16, replicas: u16) -> impl Iterator<Item = u16> {
+    let overlapping = replicas.saturating_sub(other) + 1;
     [overlapping, size + 1]
         .into_iter()
-        .filter(move |&larger| larger > size && larger <= copies)
+        .filter(move |&larger| larger > size && larger <= replicas)
 }
 
 /// Returns true if these clients take a step whose session knows the version that it requires.
-fn knows_version(case: &Case, clients: &Population) -> bool {
-    clients.step.is_some_and(|step| {
+fn knows_version(case: &Case, group: &ClientGroup) -> bool {
+    group.step.is_some_and(|step| {
         let flow = &case.flows[step.flow];
         case.knows_required_version(flow, &flow.steps[step.index])
     })

@@ -3,37 +3,37 @@
 use edgelag_base::FlowIx;
 use edgelag_model::case::{Case, MetricKey, MetricSelector, Threshold};
 
-use crate::analysis::{Example, measures_lost_updates, measures_old_values};
+use crate::analysis::{Example, measures_lost_updates, measures_staleness};
 
 /// A namespace's stale reads, lost writes, or lost updates, or a client's failed flows.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Target(MetricSelector);
+pub struct FixTarget(MetricSelector);
 
-impl Target {
-    pub(super) fn new(case: &Case, example: &Example) -> Target {
-        let selection = MetricSelector::new(match example {
-            Example::FailedFlow(failed) => return Target::for_flow(case, failed.flow().flow),
+impl FixTarget {
+    pub(super) fn new(case: &Case, example: &Example) -> FixTarget {
+        let selector = MetricSelector::new(match example {
+            Example::FailedFlow(failed) => return FixTarget::for_flow(case, failed.flow().flow),
             Example::LostUpdate(_) => MetricKey::LOST_UPDATES,
             Example::StaleRead(read) if read.facts.cause.is_loss() => case.lost_writes_key(),
             Example::StaleRead(_) => MetricKey::STALE_RATE,
         });
         if case.namespaces.len() == 1 {
-            return Target(selection);
+            return FixTarget(selector);
         }
-        Target(selection.in_namespace(&case.namespaces[example.operation().namespace].name))
+        FixTarget(selector.in_namespace(&case.namespaces[example.operation().namespace].name))
     }
 
-    fn for_flow(case: &Case, flow: FlowIx) -> Target {
-        let selection = MetricSelector::new(MetricKey::FLOW_FAILURES);
+    fn for_flow(case: &Case, flow: FlowIx) -> FixTarget {
+        let selector = MetricSelector::new(MetricKey::FLOW_FAILURES);
         if case.flows.len() == 1 {
-            return Target(selection);
+            return FixTarget(selector);
         }
-        Target(selection.of_flow(&case.flows[flow].name))
+        FixTarget(selector.in_flow(&case.flows[flow].name))
     }
 
     /// Whether it counts failed flows.
-    pub fn is_of_flows(&self) -> bool {
-        self.0.metric.is_of_flows()
+    pub fn is_flow_metric(&self) -> bool {
+        self.0.metric.is_flow_metric()
     }
 
     /// Its metric as thresholds write it, such as `stale_rate{namespace="kv"}`.
@@ -54,18 +54,18 @@ impl Target {
     }
 
     /// Whether a threshold is about the same problem.
-    pub fn is_subject_of(&self, threshold: &Threshold) -> bool {
-        let selection = &threshold.selection;
-        let name = selection.metric.name;
-        let is_same_kind = if self.is_of_flows() {
-            selection.metric.counts_failed_flows()
+    pub fn matches_threshold(&self, threshold: &Threshold) -> bool {
+        let selector = &threshold.selector;
+        let name = selector.metric.name;
+        let is_same_kind = if self.is_flow_metric() {
+            selector.metric.counts_failed_flows()
         } else {
-            measures_old_values(name) || measures_lost_updates(name)
+            measures_staleness(name) || measures_lost_updates(name)
         };
 
         let overlap = |a: &Option<String>, b: &Option<String>| a.is_none() || b.is_none() || a == b;
         is_same_kind
-            && overlap(&selection.namespace, &self.0.namespace)
-            && overlap(&selection.flow, &self.0.flow)
+            && overlap(&selector.namespace, &self.0.namespace)
+            && overlap(&selector.flow, &self.0.flow)
     }
 }

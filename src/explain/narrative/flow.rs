@@ -7,14 +7,14 @@ use edgelag_experiment::fault_label;
 use edgelag_model::case::FlowFailure;
 use edgelag_model::workload::OpKind;
 use edgelag_report::charts::Tone;
-use edgelag_report::charts::story::Arrow;
+use edgelag_report::charts::narrative::Arrow;
 use edgelag_report::text::format::capitalized;
 use edgelag_sim::{Record, Tier};
 
 use super::flow_context::FlowContext;
 use super::stale_value::StaleValue;
 use super::words::{failure_reason, format_duration, format_time, old_value, with_key};
-use super::{Level, Narrative, effective_time};
+use super::{LaneLevel, Narrative, effective_time};
 use crate::analysis::{FlowExplanation, StepFacts};
 
 /// A longer flow shows only this many final steps, plus the one that the last step depends on.
@@ -22,32 +22,32 @@ const MAX_STEPS: usize = 5;
 const MAX_FAULTS: usize = 3;
 
 impl Narrative<'_> {
-    pub(super) fn tell_failed_flow(&mut self, facts: &FlowExplanation) {
+    pub(super) fn add_failed_flow(&mut self, facts: &FlowExplanation) {
         let flow = FlowContext {
             case: self.case,
             facts,
         };
-        let which = if facts.pick.is_nearest {
+        let description = if facts.pick.is_nearest {
             "The failed flow nearest to the requested time"
         } else {
             "A typical failed flow"
         };
-        self.headline = format!("Flows fail because {}", cause(&flow));
+        self.headline = format!("Flows fail because {}", describe_cause(&flow));
         self.caption = format!(
-            "{which}: {} at {}",
+            "{description}: {} at {}",
             flow.spec().name,
-            format_time(facts.flow().first().begun)
+            format_time(facts.flow().first().started_at)
         );
 
-        let failed = &facts.last.operation;
+        let failed_op = &facts.last.operation;
         for active in facts.faults.iter().take(MAX_FAULTS) {
             let fault = &self.case.faults[active.fault];
-            let lane = self.lane(Level::Store, format!("Fault `{}`", fault.name));
-            let label = fault_label(self.case, fault, &self.case.namespaces[failed.namespace]);
-            self.period(lane, active.from..active.until, Tone::Failed, "active");
-            self.step(
+            let lane = self.lane(LaneLevel::Store, format!("Fault `{}`", fault.name));
+            let label = fault_label(self.case, fault, &self.case.namespaces[failed_op.namespace]);
+            self.add_period(lane, active.from..active.until, Tone::Failed, "active");
+            self.add_step(
                 lane,
-                active.from.max(failed.begun),
+                active.from.max(failed_op.started_at),
                 Tone::Neutral,
                 format!("is active: {label}"),
             );
@@ -55,102 +55,108 @@ impl Narrative<'_> {
 
         let has_versions = facts.earlier.is_some() && !facts.flow().was_removed;
         if has_versions {
-            self.tell_writes(&flow);
+            self.add_writes(&flow);
         }
         for step in 0..=facts.last.step {
-            match facts.of_step(step) {
-                Some(decisive) if has_versions => self.tell_decisive_step(&flow, decisive),
+            match facts.step_facts(step) {
+                Some(decisive) if has_versions => self.add_decisive_step(&flow, decisive),
                 None if facts.last.step - step >= MAX_STEPS => {}
-                _ => self.tell_step(&flow, step, None),
+                _ => self.add_flow_step(&flow, step, None),
             }
         }
     }
 
     /// Adds a lane for each of the one or two keys, with the write that only one step saw.
-    fn tell_writes(&mut self, flow: &FlowContext) {
-        for (step, write) in flow.keys() {
-            let key = flow.key(step.step);
+    fn add_writes(&mut self, flow: &FlowContext) {
+        for (step, write) in flow.decisive_writes() {
+            let key = flow.key_label(step.step);
             let suffix = flow.has_two_keys().then_some(key.as_str());
             let Some(write) = write else {
-                let store = self.lane(Level::Store, with_key("Store", suffix));
-                self.period(store, Time::MIN..Time::NEVER, Tone::Old, "old value");
+                let store = self.lane(LaneLevel::Store, with_key("Store", suffix));
+                self.add_period(store, Time::MIN..Time::NEVER, Tone::Old, "old value");
                 continue;
             };
             let store = self.store_lane(suffix, &write.record, &step.operation);
 
             // The flow's own writes appear among its steps.
-            let mut own = flow.facts.flow().attempts.iter().flatten();
-            if !own.any(|attempt| {
-                (attempt.client, attempt.begun) == (write.record.client, write.record.begun)
+            let mut attempts = flow.facts.flow().attempts.iter().flatten();
+            if !attempts.any(|attempt| {
+                (attempt.client, attempt.started_at)
+                    == (write.record.client, write.record.started_at)
             }) {
-                let writer = self.lane_at(Level::Writer, "Writer", write.record.location);
+                let writer = self.lane_at(LaneLevel::Writer, "Writer", write.record.location);
                 let remark = if write.has_overtaken {
                     ", overtaking an earlier change"
                 } else {
                     ""
                 };
                 let text = format!("{} {key}{remark}", verb(write.record.kind));
-                self.step(writer, write.committed, Tone::New, text).arrow = Some(Arrow::To(store));
+                self.add_step(writer, write.committed_at, Tone::New, text)
+                    .arrow = Some(Arrow::To(store));
             }
 
-            let keep = flow.keep();
+            let retention = flow.retention();
             if flow.cause() == FlowFailure::TooNew
                 && step.step == flow.facts.last.step
-                && keep > Duration::ZERO
+                && retention > Duration::ZERO
             {
-                let text = format!("drops the old value after {}", format_duration(keep));
-                self.step(store, write.committed + keep, Tone::Neutral, text);
+                let text = format!("drops the old value after {}", format_duration(retention));
+                self.add_step(store, write.committed_at + retention, Tone::Neutral, text);
             }
         }
     }
 
     /// Adds one of the two steps that disagree, along with the way that its value took.
-    fn tell_decisive_step(&mut self, flow: &FlowContext, step: &StepFacts) {
-        let key = flow.has_two_keys().then(|| flow.key(step.step));
-        let store = self.lane(Level::Store, with_key("Store", key.as_deref()));
+    fn add_decisive_step(&mut self, flow: &FlowContext, step: &StepFacts) {
+        let key = flow.has_two_keys().then(|| flow.key_label(step.step));
+        let store = self.lane(LaneLevel::Store, with_key("Store", key.as_deref()));
         let is_last = step.step == flow.facts.last.step;
 
         let mut arrow = Arrow::From(store);
-        if step.operation.writes() {
+        if step.operation.is_write() {
             arrow = Arrow::To(store);
         } else if let Some(stale) = &step.stale {
             let value = StaleValue::new(stale, key.as_deref());
-            arrow = Arrow::From(value.tell(self, store));
+            arrow = Arrow::From(value.add_path(self, store));
             let user = self.user_lane(flow, step.step);
-            value.tell_detours(self, user);
-        } else if is_last && let Some(fetched) = flow.fetched_earlier() {
+            value.add_redirections(self, user);
+        } else if is_last && let Some(fetched_at) = flow.earlier_fetch_time() {
             let cache = self.lane(
-                Level::Cache(Reverse(Tier::Edge)),
+                LaneLevel::Cache(Reverse(Tier::Edge)),
                 with_key("Cache", key.as_deref()),
             );
-            self.period(cache, fetched..Time::NEVER, Tone::New, "new value");
-            self.step(cache, fetched, Tone::New, "fetches the new value")
+            self.add_period(cache, fetched_at..Time::NEVER, Tone::New, "new value");
+            self.add_step(cache, fetched_at, Tone::New, "fetches the new value")
                 .arrow = Some(arrow);
             arrow = Arrow::From(cache);
         }
-        self.tell_step(flow, step.step, Some(arrow));
+        self.add_flow_step(flow, step.step, Some(arrow));
     }
 
     /// Adds a step's first and last attempt.
-    fn tell_step(&mut self, flow: &FlowContext, step: usize, arrow: Option<Arrow>) {
+    fn add_flow_step(&mut self, flow: &FlowContext, step: usize, arrow: Option<Arrow>) {
         let lane = self.user_lane(flow, step);
-        let mut action = format!("{} {}", verb(flow.spec().steps[step].kind), flow.key(step));
+        let mut action = format!(
+            "{} {}",
+            verb(flow.spec().steps[step].kind),
+            flow.key_label(step)
+        );
 
         if let [first, retries @ ..] = &flow.facts.flow().attempts[step][..]
             && !retries.is_empty()
         {
-            let (tone, outcome) = outcome(flow, step, first);
-            self.step(lane, first.begun, tone, action + &outcome);
+            let (tone, outcome) = describe_outcome(flow, step, first);
+            self.add_step(lane, first.started_at, tone, action + &outcome);
             action = format!("makes attempt {}", retries.len() + 1);
         }
 
-        let last = flow.facts.flow().result_of(step);
-        let (mut tone, mut outcome) = outcome(flow, step, last);
+        let last = flow.facts.flow().last_attempt(step);
+        let (mut tone, mut outcome) = describe_outcome(flow, step, last);
         if step == flow.facts.last.step {
             tone = Tone::Failed;
             outcome = final_outcome(flow, outcome);
         }
-        self.step(lane, effective_time(last), tone, action + &outcome)
+        self.add_step(lane, effective_time(last), tone, action + &outcome)
             .arrow = arrow;
     }
 
@@ -160,17 +166,17 @@ impl Narrative<'_> {
         let actor = |step: usize| {
             (
                 flow.spec().steps[step].session_name.as_deref(),
-                record.result_of(step).location,
+                record.last_attempt(step).location,
             )
         };
         let only_writes = (0..record.attempts.len())
             .filter(|&other| actor(other) == actor(step))
-            .all(|other| record.result_of(other).writes());
+            .all(|other| record.last_attempt(other).is_write());
 
         let level = if only_writes {
-            Level::Writer
+            LaneLevel::Writer
         } else {
-            Level::Reader
+            LaneLevel::Reader
         };
         let (session, location) = actor(step);
         self.lane_at(level, &capitalized(session.unwrap_or("user")), location)
@@ -178,9 +184,9 @@ impl Narrative<'_> {
 }
 
 /// Returns a clause that follows "Flows fail because".
-fn cause(flow: &FlowContext) -> String {
+fn describe_cause(flow: &FlowContext) -> String {
     let last = &flow.facts.last;
-    let key = flow.key(last.step);
+    let key = flow.key_label(last.step);
     if flow.facts.flow().was_removed {
         return format!("the value of {key} was deleted or has expired");
     }
@@ -197,20 +203,20 @@ fn cause(flow: &FlowContext) -> String {
 }
 
 /// Returns what an attempt got, in words that follow its action. They're empty if it's irrelevant.
-fn outcome(flow: &FlowContext, step: usize, attempt: &Record) -> (Tone, String) {
+fn describe_outcome(flow: &FlowContext, step: usize, attempt: &Record) -> (Tone, String) {
     if let Some(failure) = attempt.failure() {
-        let after = format_duration(attempt.ended().since(attempt.begun));
+        let latency = format_duration(attempt.ended_at().since(attempt.started_at));
         return (
             Tone::Neutral,
-            format!(" and fails after {after}: {}", failure_reason(failure)),
+            format!(" and fails after {latency}: {}", failure_reason(failure)),
         );
     }
-    if attempt.writes() {
+    if attempt.is_write() {
         return (Tone::New, String::new());
     }
 
     let facts = flow.facts;
-    let Some(decisive) = facts.of_step(step) else {
+    let Some(decisive) = facts.step_facts(step) else {
         return (Tone::Neutral, String::new());
     };
     // A read can return a write that never commits.
@@ -236,7 +242,10 @@ fn final_outcome(flow: &FlowContext, outcome: String) -> String {
         _ if facts.flow().was_removed => outcome,
         _ if flow.cause() == FlowFailure::TooNew => ", but the version it needs is gone".to_owned(),
         Some(earlier) if flow.has_two_keys() => {
-            format!("{outcome}, which doesn't match {}", flow.key(earlier.step))
+            format!(
+                "{outcome}, which doesn't match {}",
+                flow.key_label(earlier.step)
+            )
         }
         _ => outcome,
     }

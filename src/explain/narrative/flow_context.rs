@@ -31,19 +31,19 @@ impl<'a> FlowContext<'a> {
     }
 
     /// For how long the last step can still have a version that was replaced.
-    pub(super) fn keep(&self) -> Duration {
+    pub(super) fn retention(&self) -> Duration {
         let requirement = self.spec().steps[self.facts.last.step].requirement;
         let keep = requirement.and_then(|requirement| requirement.keep);
         keep.unwrap_or(Duration::ZERO)
     }
 
     /// When a cache fetched too new a version, if that was before the last step began.
-    pub(super) fn fetched_earlier(&self) -> Option<Time> {
+    pub(super) fn earlier_fetch_time(&self) -> Option<Time> {
         let last = &self.facts.last;
-        let age = self.facts.flow().keep_needed?;
-        let fetched = last.write?.committed + age;
-        if age > Duration::ZERO && fetched < last.operation.begun {
-            Some(fetched)
+        let age = self.facts.flow().required_retention?;
+        let fetched_at = last.write?.committed_at + age;
+        if age > Duration::ZERO && fetched_at < last.operation.started_at {
+            Some(fetched_at)
         } else {
             None
         }
@@ -56,23 +56,24 @@ impl<'a> FlowContext<'a> {
 
     /// What the key of a step is called: by its name in the scenario if that is unambiguous, or by
     /// its namespace.
-    pub(super) fn key(&self, step: usize) -> String {
+    pub(super) fn key_label(&self, step: usize) -> String {
         let steps = &self.spec().steps;
-        let own = &steps[step];
-        let namespace = &self.case.namespaces[own.namespace].name;
-        let is_namesake =
-            |other: &FlowStep| other.key_name == own.key_name && other.namespace != own.namespace;
+        let flow_step = &steps[step];
+        let namespace = &self.case.namespaces[flow_step.namespace].name;
+        let name_collides = |other: &FlowStep| {
+            other.key_name == flow_step.key_name && other.namespace != flow_step.namespace
+        };
 
-        match &own.key_name {
+        match &flow_step.key_name {
             None => namespace.clone(),
-            Some(name) if steps.iter().any(is_namesake) => format!("{namespace}/{name}"),
+            Some(name) if steps.iter().any(name_collides) => format!("{namespace}/{name}"),
             Some(name) => name.clone(),
         }
     }
 
     /// A step for each key with its decisive write, in the order of the commits. A write that never
     /// committed comes last.
-    pub(super) fn keys(&self) -> Vec<(&'a StepFacts, Option<DecisiveWrite>)> {
+    pub(super) fn decisive_writes(&self) -> Vec<(&'a StepFacts, Option<DecisiveWrite>)> {
         let mut keys = Vec::new();
         if let Some(earlier) = &self.facts.earlier
             && self.has_two_keys()
@@ -82,15 +83,18 @@ impl<'a> FlowContext<'a> {
         keys.push((&self.facts.last, self.facts.last.write));
 
         keys.sort_by_key(|&(step, write)| match write {
-            Some(write) => (write.committed, self.writing_step(step, &write.record)),
+            Some(write) => (
+                write.committed_at,
+                self.write_step_index(step, &write.record),
+            ),
             None => (Time::NEVER, None),
         });
         keys
     }
 
     /// The position of a write in its change, which orders commits at the same instant.
-    fn writing_step(&self, step: &StepFacts, write: &Record) -> Option<usize> {
-        let writer = self.case.populations[write.client.population].step?;
-        self.case.flows[writer.flow].step_that_writes(self.spec().steps[step.step].key)
+    fn write_step_index(&self, step: &StepFacts, write: &Record) -> Option<usize> {
+        let writer = self.case.client_groups[write.client.client_group].step?;
+        self.case.flows[writer.flow].first_step_writing(self.spec().steps[step.step].key)
     }
 }

@@ -16,12 +16,12 @@ use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 use edgelag_report::charts::Tone;
-use edgelag_report::charts::story::Arrow;
+use edgelag_report::charts::narrative::Arrow;
 use edgelag_report::text::names::city;
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{Record, Tier};
 
-use crate::analysis::{Example, Explanation, LostUpdate, Overwrite, Reason};
+use crate::analysis::{Example, Explanation, LostUpdate, Overwrite, SelectionReason};
 use stale_value::StaleValue;
 use words::{format_time, old_value};
 
@@ -54,13 +54,13 @@ pub struct NarrativeStep {
 #[derive(Debug)]
 pub(crate) struct Lane {
     pub(crate) name: String,
-    pub(crate) level: Level,
+    pub(crate) level: LaneLevel,
     pub(crate) periods: Vec<Period>,
 }
 
 /// Orders lanes so that values flow from top to bottom.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Level {
+pub(crate) enum LaneLevel {
     Writer,
     Store,
     Replica,
@@ -87,9 +87,9 @@ impl<'a> Narrative<'a> {
             lanes: Vec::new(),
         };
         match example {
-            Example::StaleRead(read) => narrative.tell_stale_read(read),
-            Example::FailedFlow(flow) => narrative.tell_failed_flow(flow),
-            Example::LostUpdate(update) => narrative.tell_lost_update(update),
+            Example::StaleRead(read) => narrative.add_stale_read(read),
+            Example::FailedFlow(flow) => narrative.add_failed_flow(flow),
+            Example::LostUpdate(update) => narrative.add_lost_update(update),
         }
 
         narrative.steps.sort_by_key(|step| step.at);
@@ -106,37 +106,40 @@ impl<'a> Narrative<'a> {
         step.at.since(self.steps[0].at)
     }
 
-    fn tell_stale_read(&mut self, explanation: &Explanation) {
+    fn add_stale_read(&mut self, explanation: &Explanation) {
         let facts = &explanation.facts;
         let (read, write) = (&facts.read, &facts.missed.record);
         let value = StaleValue::new(facts, None);
 
-        let which = match explanation.pick.reason {
-            Reason::Typical | Reason::OfCause(_) => "A typical stale read",
-            Reason::Worst => "The trial's stalest read",
-            Reason::Chosen => "The selected read",
-            Reason::Nearest => "The stale read nearest to the requested time",
+        let description = match explanation.pick.reason {
+            SelectionReason::Typical | SelectionReason::ForCause(_) => "A typical stale read",
+            SelectionReason::Worst => "The trial's stalest read",
+            SelectionReason::Requested => "The selected read",
+            SelectionReason::Nearest => "The stale read nearest to the requested time",
         };
         self.headline = format!("Reads are stale because {}", value.cause());
-        self.caption = format!("{which}: {}", self.locate(read, &facts.key_name));
+        self.caption = format!(
+            "{description}: {}",
+            self.describe_operation(read, &facts.key_name)
+        );
 
         let store = self.store_lane(None, write, read);
-        let writer = self.lane_at(Level::Writer, "Writer", write.location);
+        let writer = self.lane_at(LaneLevel::Writer, "Writer", write.location);
         let mut text = match write.kind {
             OpKind::Delete => "deletes the value".to_owned(),
             _ => "writes a new value".to_owned(),
         };
         if facts.cause == Cause::ReplicaBehind
-            && let [only] = facts.missed.acknowledged[..]
+            && let [only] = facts.missed.acknowledged_by[..]
         {
             text += &format!(", acknowledged only by {}", self.city(only));
         }
-        self.step(writer, facts.missed.committed, Tone::New, text)
+        self.add_step(writer, facts.missed.committed_at, Tone::New, text)
             .arrow = Some(Arrow::To(store));
 
-        let source = value.tell(self, store);
-        let reader = self.lane_at(Level::Reader, "Reader", read.location);
-        let action = if facts.snapshot.read_at > read.begun {
+        let source = value.add_path(self, store);
+        let reader = self.lane_at(LaneLevel::Reader, "Reader", read.location);
+        let action = if facts.response.read_at > read.started_at {
             "starts a read that gets"
         } else {
             "gets"
@@ -145,11 +148,12 @@ impl<'a> Narrative<'a> {
         if facts.behind > 1 {
             text += &format!(", {} versions behind", facts.behind);
         }
-        self.step(reader, read.begun, Tone::Failed, text).arrow = Some(Arrow::From(source));
-        value.tell_detours(self, reader);
+        self.add_step(reader, read.started_at, Tone::Failed, text)
+            .arrow = Some(Arrow::From(source));
+        value.add_redirections(self, reader);
     }
 
-    fn tell_lost_update(&mut self, update: &LostUpdate) {
+    fn add_lost_update(&mut self, update: &LostUpdate) {
         let Overwrite { lost, get, put, .. } = &update.overwrite;
         let value = update
             .stale
@@ -160,42 +164,46 @@ impl<'a> Narrative<'a> {
             .map_or("two clients modify the same version", StaleValue::cause);
         let key = self.case.key_name(put.namespace, put.key);
         self.headline = format!("Updates are lost because {cause}");
-        self.caption = format!("A typical lost update: {}", self.locate(get, &key));
+        self.caption = format!(
+            "A typical lost update: {}",
+            self.describe_operation(get, &key)
+        );
 
         let store = self.store_lane(None, lost, get);
-        let first = self.lane_at(Level::Writer, "Writer A", lost.location);
-        self.step(first, effective_time(lost), Tone::New, "saves a change")
+        let writer_a = self.lane_at(LaneLevel::Writer, "Writer A", lost.location);
+        self.add_step(writer_a, effective_time(lost), Tone::New, "saves a change")
             .arrow = Some(Arrow::To(store));
 
-        let source = value.map_or(store, |value| value.tell(self, store));
-        let second = self.lane_at(Level::Reader, "Writer B", get.location);
+        let source = value.map_or(store, |value| value.add_path(self, store));
+        let writer_b = self.lane_at(LaneLevel::Reader, "Writer B", get.location);
         let text = format!("reads {}", old_value(get));
-        self.step(second, get.begun, Tone::Old, text).arrow = Some(Arrow::From(source));
+        self.add_step(writer_b, get.started_at, Tone::Old, text)
+            .arrow = Some(Arrow::From(source));
 
-        let erased = effective_time(put);
-        self.step(
-            second,
-            erased,
+        let erased_at = effective_time(put);
+        self.add_step(
+            writer_b,
+            erased_at,
             Tone::Failed,
             "writes it back and erases the change",
         )
         .arrow = Some(Arrow::To(store));
-        self.interrupt(store, erased..Time::NEVER, "change lost");
+        self.overlay_failure(store, erased_at..Time::NEVER, "change lost");
     }
 
     /// Adds the lane that shows what a read should return before and after a `write`.
     fn store_lane(&mut self, key: Option<&str>, write: &Record, old_read: &Record) -> usize {
-        let lane = self.lane(Level::Store, words::with_key("Store", key));
-        let committed = effective_time(write);
-        self.period(
+        let lane = self.lane(LaneLevel::Store, words::with_key("Store", key));
+        let committed_at = effective_time(write);
+        self.add_period(
             lane,
-            Time::MIN..committed,
+            Time::MIN..committed_at,
             Tone::Old,
             words::old_label(old_read),
         );
-        self.period(
+        self.add_period(
             lane,
-            committed..Time::NEVER,
+            committed_at..Time::NEVER,
             Tone::New,
             words::new_label(write),
         );
@@ -203,7 +211,7 @@ impl<'a> Narrative<'a> {
     }
 
     /// Returns the lane with this name, and adds it if it's new.
-    fn lane(&mut self, level: Level, name: String) -> usize {
+    fn lane(&mut self, level: LaneLevel, name: String) -> usize {
         self.lanes
             .iter()
             .position(|lane| lane.name == name)
@@ -217,11 +225,11 @@ impl<'a> Narrative<'a> {
             })
     }
 
-    fn lane_at(&mut self, level: Level, role: &str, location: LocationIx) -> usize {
+    fn lane_at(&mut self, level: LaneLevel, role: &str, location: LocationIx) -> usize {
         self.lane(level, format!("{role} in {}", self.city(location)))
     }
 
-    fn step(
+    fn add_step(
         &mut self,
         lane: usize,
         at: Time,
@@ -237,7 +245,13 @@ impl<'a> Narrative<'a> {
         })
     }
 
-    fn period(&mut self, lane: usize, times: Range<Time>, tone: Tone, label: &str) -> &mut Period {
+    fn add_period(
+        &mut self,
+        lane: usize,
+        times: Range<Time>,
+        tone: Tone,
+        label: &str,
+    ) -> &mut Period {
         self.lanes[lane].periods.push_mut(Period {
             times,
             tone,
@@ -247,16 +261,17 @@ impl<'a> Narrative<'a> {
     }
 
     /// Cuts a failure, such as an outage, into the periods that a lane already has.
-    fn interrupt(&mut self, lane: usize, failure: Range<Time>, label: &str) {
+    fn overlay_failure(&mut self, lane: usize, failure: Range<Time>, label: &str) {
         for period in std::mem::take(&mut self.lanes[lane].periods) {
             let Range { start, end } = period.times;
             for rest in [start..end.min(failure.start), start.max(failure.end)..end] {
                 if !rest.is_empty() {
-                    self.period(lane, rest, period.tone, &period.label).is_stale = period.is_stale;
+                    self.add_period(lane, rest, period.tone, &period.label)
+                        .is_stale = period.is_stale;
                 }
             }
         }
-        self.period(lane, failure, Tone::Failed, label);
+        self.add_period(lane, failure, Tone::Failed, label);
     }
 
     fn city(&self, location: LocationIx) -> String {
@@ -264,20 +279,20 @@ impl<'a> Narrative<'a> {
     }
 
     /// Identifies an operation by the values that `--key`, `--location`, and `--at` take.
-    fn locate(&self, operation: &Record, key: &str) -> String {
-        let mut key = words::shorten(key);
+    fn describe_operation(&self, operation: &Record, key: &str) -> String {
+        let mut key = words::truncate_key(key);
         if self.case.namespaces.len() > 1 {
             key += &format!(" of {}", self.case.namespaces[operation.namespace].name);
         }
         format!(
             "key {key} in {} at {}",
             self.city(operation.location),
-            format_time(operation.begun)
+            format_time(operation.started_at)
         )
     }
 }
 
 /// Returns the time that staleness is measured at: a write's commit, or else the start.
 fn effective_time(operation: &Record) -> Time {
-    operation.committed().unwrap_or(operation.begun)
+    operation.committed_at().unwrap_or(operation.started_at)
 }

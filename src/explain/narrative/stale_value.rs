@@ -7,14 +7,16 @@ use itertools::Itertools;
 
 use edgelag_base::Time;
 use edgelag_report::charts::Tone;
-use edgelag_report::charts::story::Arrow;
+use edgelag_report::charts::narrative::Arrow;
 use edgelag_report::text::format::capitalized;
 use edgelag_sim::Tier;
-use edgelag_sim::oracle::{Cause, Loss, ResponseSource};
+use edgelag_sim::oracle::{Cause, LossCause, ResponseSource};
 
 use super::words::{format_duration, new_label, old_label, old_value, with_key};
-use super::{Level, Narrative};
-use crate::analysis::{CacheEntry, Holding, NodeId, ReadHistory, RedirectionReason, Removal};
+use super::{LaneLevel, Narrative};
+use crate::analysis::{
+    CacheEntry, HeldVersion, NodeId, ReadHistory, RedirectionReason, RemovalReason,
+};
 
 /// In a larger read quorum, only the first replicas get a lane.
 const MAX_REPLICAS: usize = 3;
@@ -42,10 +44,10 @@ impl<'a> StaleValue<'a> {
     /// Returns a clause that follows "because".
     pub(super) fn cause(&self) -> &'static str {
         let cause = self.facts.cause;
-        let blamed = Tier::ALL
+        let blamed_tier = Tier::ALL
             .into_iter()
             .find(|&tier| Cause::from_tier(tier) == cause);
-        match (blamed.and_then(|tier| self.purge_fault(tier)), cause) {
+        match (blamed_tier.and_then(|tier| self.purge_fault(tier)), cause) {
             (Some(PurgeFault::Lost), _) => "a purge is lost",
             (Some(PurgeFault::Early(_)), _) => "the old value arrives after the purge",
             (Some(PurgeFault::Late), _) => "the purge is still on its way",
@@ -56,7 +58,7 @@ impl<'a> StaleValue<'a> {
             (None, Cause::Revalidating) => "a cache responds first and refreshes later",
             (None, Cause::StaleIfError) => "a cache can't refresh its expired entry",
             (None, Cause::Coalesced) => "a read joins a fetch from before the write",
-            (None, Cause::ReplicaBehind) if self.setback().is_some() => {
+            (None, Cause::ReplicaBehind) if self.regression().is_some() => {
                 "a replica goes back to the old value"
             }
             (None, Cause::ReplicaBehind) => "a replica lags behind",
@@ -70,50 +72,56 @@ impl<'a> StaleValue<'a> {
     }
 
     /// Adds the replicas and caches below the `store` lane. Returns the lane that serves the read.
-    pub(super) fn tell(&self, narrative: &mut Narrative, store: usize) -> usize {
+    pub(super) fn add_path(&self, narrative: &mut Narrative, store: usize) -> usize {
         let facts = self.facts;
-        let (fetched, committed) = (facts.snapshot.read_at, facts.missed.committed);
+        let (fetched_at, committed_at) = (facts.response.read_at, facts.missed.committed_at);
         let entries = facts.value_path.entries().collect_vec();
 
         // A replica that was up to date when it was read would only repeat the store's lane.
         let mut source = store;
-        if fetched >= committed {
-            source = self.tell_replicas(narrative).unwrap_or(store);
+        if fetched_at >= committed_at {
+            source = self.add_replicas(narrative).unwrap_or(store);
         } else if entries
             .first()
-            .is_none_or(|(_, entry)| entry.held.since > committed)
+            .is_none_or(|(_, entry)| entry.held.since > committed_at)
         {
             let text = format!("returns {} to an earlier request", old_value(&facts.read));
-            narrative.step(store, fetched, Tone::Old, text);
+            narrative.add_step(store, fetched_at, Tone::Old, text);
         }
 
         for (position, &(tier, entry)) in entries.iter().enumerate() {
             let is_last = position + 1 == entries.len();
-            source = self.tell_cache(narrative, tier, entry, source, is_last);
+            source = self.add_cache(narrative, tier, entry, source, is_last);
         }
         source
     }
 
     /// Adds the failovers and hedges that took the read to another location.
-    pub(super) fn tell_detours(&self, narrative: &mut Narrative, reader: usize) {
-        for detour in &self.facts.served.detours {
-            let action = match detour.why {
+    pub(super) fn add_redirections(&self, narrative: &mut Narrative, reader: usize) {
+        for redirection in &self.facts.served.redirections {
+            let action = match redirection.reason {
                 RedirectionReason::Hedged => "hedges the read to",
                 RedirectionReason::Down { .. } => "fails over to",
             };
-            let text = format!("{action} {}", narrative.city(detour.to));
-            narrative.step(reader, detour.sent, Tone::Neutral, text);
+            let text = format!("{action} {}", narrative.city(redirection.to));
+            narrative.add_step(reader, redirection.sent, Tone::Neutral, text);
         }
     }
 
     /// Adds the replicas that lost the write or lacked it. Returns the last responder's lane.
-    fn tell_replicas(&self, narrative: &mut Narrative) -> Option<usize> {
+    fn add_replicas(&self, narrative: &mut Narrative) -> Option<usize> {
         let facts = self.facts;
-        if let Some((replica, [before, after])) = self.setback() {
+        if let Some((replica, [before, after])) = self.regression() {
             let text = match before.removal {
-                Some(Removal::RolledBack(Loss::Disk)) => "loses the write to a disk failure",
-                Some(Removal::RolledBack(Loss::Promotion)) => "drops the write after a failover",
-                Some(Removal::RolledBack(Loss::Wipe)) => "copies a primary that restarted empty",
+                Some(RemovalReason::RolledBack(LossCause::Disk)) => {
+                    "loses the write to a disk failure"
+                }
+                Some(RemovalReason::RolledBack(LossCause::Promotion)) => {
+                    "drops the write after a failover"
+                }
+                Some(RemovalReason::RolledBack(LossCause::Wipe)) => {
+                    "copies a primary that restarted empty"
+                }
                 _ if before.version.is_absent() => "goes back to the deleted value",
                 _ => "goes back to an older write",
             };
@@ -122,27 +130,27 @@ impl<'a> StaleValue<'a> {
             if let Some(outage) =
                 outages.find(|outage| (before.since..after.since).contains(&outage.start))
             {
-                narrative.step(lane, outage.start, Tone::Neutral, "goes down");
+                narrative.add_step(lane, outage.start, Tone::Neutral, "goes down");
             }
-            narrative.step(lane, after.since, Tone::Old, text);
+            narrative.add_step(lane, after.since, Tone::Old, text);
         }
 
         let mut promotions = facts.timeline.promotions.iter();
         if let Some(promotion) =
-            promotions.rfind(|promotion| promotion.at <= facts.snapshot.read_at)
-            && (facts.cause == Cause::Promotion || promotion.at > facts.missed.record.begun)
+            promotions.rfind(|promotion| promotion.at <= facts.response.read_at)
+            && (facts.cause == Cause::Promotion || promotion.at > facts.missed.record.started_at)
         {
             let lane = self.lane(narrative, promotion.primary);
-            narrative.step(lane, promotion.at, Tone::Neutral, "becomes the primary");
+            narrative.add_step(lane, promotion.at, Tone::Neutral, "becomes the primary");
         }
 
         let mut last = None;
         for (replica, read_at) in self.responders().into_iter().take(MAX_REPLICAS) {
             let lane = self.lane(narrative, replica);
             if facts.missed.unreachable.contains(&replica.location) {
-                narrative.step(
+                narrative.add_step(
                     lane,
-                    facts.missed.committed,
+                    facts.missed.committed_at,
                     Tone::Old,
                     "misses the write in a network fault",
                 );
@@ -153,14 +161,14 @@ impl<'a> StaleValue<'a> {
                 && at <= read_at
                 && facts.cause == Cause::ReplicaBehind
             {
-                narrative.step(
+                narrative.add_step(
                     lane,
                     at,
                     Tone::Neutral,
                     "logs the write without applying it",
                 );
             }
-            narrative.step(
+            narrative.add_step(
                 lane,
                 read_at,
                 Tone::Old,
@@ -182,7 +190,7 @@ impl<'a> StaleValue<'a> {
                 } else {
                     "receives a later write"
                 };
-                narrative.step(lane, next.since, Tone::New, text);
+                narrative.add_step(lane, next.since, Tone::New, text);
             }
             last = Some(lane);
         }
@@ -196,18 +204,18 @@ impl<'a> StaleValue<'a> {
 
         // A coordinator that holds the value asks nobody.
         if path.responses.is_empty()
-            && let Some(reply) = path.replied
+            && let Some(reply) = path.reply
         {
             let coordinator = replicas
                 .clone()
                 .find(|replica| replica.location == reply.at);
-            return Vec::from_iter(coordinator.zip(Some(self.facts.snapshot.read_at)));
+            return Vec::from_iter(coordinator.zip(Some(self.facts.response.read_at)));
         }
 
         // A response with the new value can arrive at the same instant, but too late to count.
         path.responses
             .iter()
-            .filter(|response| !self.facts.is_seen_by(response.version))
+            .filter(|response| !self.facts.reflects_missed_write(response.version))
             .unique_by(|response| response.replica)
             .filter_map(|response| {
                 replicas
@@ -219,7 +227,7 @@ impl<'a> StaleValue<'a> {
     }
 
     /// Returns the last replica that went back to an old value, if that made the read stale.
-    fn setback(&self) -> Option<(NodeId, &'a [Holding; 2])> {
+    fn regression(&self) -> Option<(NodeId, &'a [HeldVersion; 2])> {
         let facts = self.facts;
         let suspects = if facts.cause.is_loss() {
             facts.replicas.clone()
@@ -231,12 +239,12 @@ impl<'a> StaleValue<'a> {
         };
         suspects
             .into_iter()
-            .filter_map(|replica| Some((replica, facts.setback_at(replica)?)))
+            .filter_map(|replica| Some((replica, facts.last_rollback_at(replica)?)))
             .max_by_key(|(_, [_, after])| after.since)
     }
 
     /// Adds a cache that got the old value from the `source` lane, and returns its own lane.
-    fn tell_cache(
+    fn add_cache(
         &self,
         narrative: &mut Narrative,
         tier: Tier,
@@ -250,54 +258,54 @@ impl<'a> StaleValue<'a> {
 
         match self.purge_fault(tier) {
             Some(PurgeFault::Lost) => {
-                narrative.step(
+                narrative.add_step(
                     lane,
-                    facts.missed.committed,
+                    facts.missed.committed_at,
                     Tone::Neutral,
                     "never gets the purge",
                 );
             }
             Some(PurgeFault::Early(at)) => {
-                narrative.step(lane, at, Tone::Neutral, "is purged too early");
+                narrative.add_step(lane, at, Tone::Neutral, "is purged too early");
             }
             Some(PurgeFault::Late) | None => {}
         }
         let text = format!("stores {}", old_value(&facts.read));
-        narrative.step(lane, held.since, Tone::Old, text).arrow = Some(Arrow::From(source));
+        narrative.add_step(lane, held.since, Tone::Old, text).arrow = Some(Arrow::From(source));
 
-        let ends = held.valid_until();
+        let valid_until = held.valid_until();
         let served_at = if is_last {
-            facts.served.arrived.max(facts.read.begun)
+            facts.served.arrived.max(facts.read.started_at)
         } else {
-            facts.snapshot.relayed_at
+            facts.response.relayed_at
         };
         let event = match held.removal {
             _ if held.expires <= held.until => "reaches its TTL",
-            Some(Removal::Purged) => "is purged",
-            Some(Removal::Evicted) => "evicts the entry",
-            Some(Removal::Outage) => "is emptied by an outage",
+            Some(RemovalReason::Purged) => "is purged",
+            Some(RemovalReason::Evicted) => "evicts the entry",
+            Some(RemovalReason::Outage) => "is emptied by an outage",
             _ => "replaces the entry",
         };
 
-        let was_expired = facts.snapshot.past_ttl
+        let was_expired = facts.response.past_ttl
             || matches!(
                 facts.source,
                 ResponseSource::Revalidating | ResponseSource::StaleIfError
             );
-        let rules = narrative.case.namespaces[facts.read.namespace].tier(tier);
-        if rules.is_some_and(|rules| rules.sliding_ttl.is_some()) && held.expires <= held.until {
+        let config = narrative.case.namespaces[facts.read.namespace].tier(tier);
+        if config.is_some_and(|config| config.sliding_ttl.is_some()) && held.expires <= held.until {
             // Reads move the expiry, and the trace doesn't say how far.
-            self.old_period(narrative, lane, ends..served_at);
-        } else if ends < served_at && was_expired {
-            narrative.step(
+            self.add_old_period(narrative, lane, valid_until..served_at);
+        } else if valid_until < served_at && was_expired {
+            narrative.add_step(
                 lane,
-                ends,
+                valid_until,
                 Tone::Old,
                 format!("{event}, but keeps serving the value"),
             );
-            narrative.period(lane, ends..served_at, Tone::Old, "expired");
-        } else if is_last && ends != Time::NEVER {
-            narrative.step(lane, ends, Tone::Neutral, event);
+            narrative.add_period(lane, valid_until..served_at, Tone::Old, "expired");
+        } else if is_last && valid_until != Time::NEVER {
+            narrative.add_step(lane, valid_until, Tone::Neutral, event);
         }
         lane
     }
@@ -305,17 +313,17 @@ impl<'a> StaleValue<'a> {
     /// Returns `None` if the missed write sent no purge to this tier, or the purge worked.
     fn purge_fault(&self, tier: Tier) -> Option<PurgeFault> {
         let facts = self.facts;
-        let stored = facts.value_path.entry(tier)?.held.since;
-        let &(_, arrives) = facts
+        let stored_at = facts.value_path.entry(tier)?.held.since;
+        let &(_, arrives_at) = facts
             .missed
             .purges
             .iter()
-            .find(|&&(purged, _)| purged == tier)?;
+            .find(|&&(purged_tier, _)| purged_tier == tier)?;
 
-        match arrives {
+        match arrives_at {
             None => Some(PurgeFault::Lost),
-            Some(at) if at <= stored => Some(PurgeFault::Early(at)),
-            Some(at) if at >= facts.read.begun => Some(PurgeFault::Late),
+            Some(at) if at <= stored_at => Some(PurgeFault::Early(at)),
+            Some(at) if at >= facts.read.started_at => Some(PurgeFault::Late),
             Some(_) => None,
         }
     }
@@ -323,17 +331,17 @@ impl<'a> StaleValue<'a> {
     /// Returns a node's lane. A new one is filled from the timeline.
     fn lane(&self, narrative: &mut Narrative, node: NodeId) -> usize {
         let facts = self.facts;
-        let has_neighbor = facts
+        let is_colocated = facts
             .replicas
             .iter()
             .any(|other| other.location == node.location && *other != node);
         let (level, role) = match node.tier {
             Some(tier) => (
-                Level::Cache(Reverse(tier)),
+                LaneLevel::Cache(Reverse(tier)),
                 format!("{} cache", capitalized(tier.name())),
             ),
-            None if has_neighbor => (Level::Replica, format!("Replica {}", node.number + 1)),
-            None => (Level::Replica, "Replica".to_owned()),
+            None if is_colocated => (LaneLevel::Replica, format!("Replica {}", node.number + 1)),
+            None => (LaneLevel::Replica, "Replica".to_owned()),
         };
         let name = format!("{role} in {}", narrative.city(node.location));
         let lane = narrative.lane(level, with_key(&name, self.key));
@@ -343,39 +351,41 @@ impl<'a> StaleValue<'a> {
 
         // The story only distinguishes old from new, so back-to-back versions can merge.
         let history = &facts.timeline.nodes[&node];
-        let is_new = |held: &Holding| facts.is_seen_by(held.version);
+        let is_new = |held: &HeldVersion| facts.reflects_missed_write(held.version);
         for run in history
-            .holdings
+            .versions
             .chunk_by(|a, b| is_new(a) == is_new(b) && a.valid_until() == b.since)
         {
             let times = run[0].since..run[run.len() - 1].valid_until();
             if is_new(&run[0]) {
-                narrative.period(lane, times, Tone::New, new_label(&facts.missed.record));
+                narrative.add_period(lane, times, Tone::New, new_label(&facts.missed.record));
             } else {
-                self.old_period(narrative, lane, times);
+                self.add_old_period(narrative, lane, times);
             }
         }
         for outage in &history.outages {
-            narrative.interrupt(lane, outage.clone(), "down");
+            narrative.overlay_failure(lane, outage.clone(), "down");
         }
         lane
     }
 
     /// Adds an old value, which is stale from the commit on.
-    fn old_period(&self, narrative: &mut Narrative, lane: usize, times: Range<Time>) {
-        let committed = self.facts.missed.committed;
-        narrative.period(
+    fn add_old_period(&self, narrative: &mut Narrative, lane: usize, times: Range<Time>) {
+        let committed_at = self.facts.missed.committed_at;
+        narrative.add_period(
             lane,
-            times.start..times.end.min(committed),
+            times.start..times.end.min(committed_at),
             Tone::Old,
             old_label(&self.facts.read),
         );
 
-        let stale = times.start.max(committed)..times.end;
+        let stale = times.start.max(committed_at)..times.end;
         let label = match stale.end {
             Time::NEVER => "stale".to_owned(),
             end => format!("stale for {}", format_duration(end.since(stale.start))),
         };
-        narrative.period(lane, stale, Tone::Old, &label).is_stale = true;
+        narrative
+            .add_period(lane, stale, Tone::Old, &label)
+            .is_stale = true;
     }
 }

@@ -34,7 +34,7 @@ pub(super) fn with_key(lane: &str, key: Option<&str>) -> String {
 }
 
 /// Truncates a key from a trace, which can have any length.
-pub(super) fn shorten(key: &str) -> String {
+pub(super) fn truncate_key(key: &str) -> String {
     const MAX_CHARS: usize = 60;
 
     match key.char_indices().nth(MAX_CHARS) {
@@ -69,6 +69,6 @@ pub(crate) fn format_time(time: Time) -> String {
 }
 
 /// Formats a duration with three significant digits.
-pub(crate) fn format_duration(span: Duration) -> String {
-    exact_time(span.as_secs_f64())
+pub(crate) fn format_duration(duration: Duration) -> String {
+    exact_time(duration.as_secs_f64())
 }

@@ -4,7 +4,7 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use edgelag_experiment::Status;
-use edgelag_report::{Chart, Part, RunSummary, Table, shell_quote};
+use edgelag_report::{Chart, ReportPart, RunSummary, SummaryTable, shell_quote};
 use edgelag_scenario::text::escape;
 
 const TITLE: &str = "Fixes";
@@ -53,9 +53,9 @@ impl TestedFix {
     }
 
     /// Its settings as command-line flags.
-    pub(super) fn options(&self) -> Vec<String> {
-        let option = |setting: &String| format!("--set {}", shell_quote(&escape(setting)));
-        self.settings.iter().map(option).collect()
+    pub(super) fn cli_flags(&self) -> Vec<String> {
+        let flag = |setting: &String| format!("--set {}", shell_quote(&escape(setting)));
+        self.settings.iter().map(flag).collect()
     }
 }
 
@@ -74,13 +74,13 @@ impl FixComparison {
         let mut text = self.summary.results_to_text(TITLE);
 
         text.push('\n');
-        for fix in self.worth_applying() {
+        for fix in self.suggested_fixes() {
             text += &format!("  {}\n", escape(&fix.name));
-            for option in fix.options() {
-                text += &format!("    {option}\n");
+            for flag in fix.cli_flags() {
+                text += &format!("    {flag}\n");
             }
         }
-        for line in self.rejections() {
+        for line in self.rejection_lines() {
             text += &textwrap::indent(&textwrap::fill(&line, 98), "  ");
             text.push('\n');
         }
@@ -88,7 +88,7 @@ impl FixComparison {
     }
 
     /// A sentence for each row of the table, for layouts that have no room for one.
-    pub fn rows_in_words(&self) -> Vec<String> {
+    pub fn describe_rows(&self) -> Vec<String> {
         let mut sentences = Vec::new();
         for table in &self.summary.tables {
             for row in &table.rows {
@@ -105,23 +105,23 @@ impl FixComparison {
         sentences
     }
 
-    pub(super) fn to_part(&self) -> Part {
+    pub(super) fn to_part(&self) -> ReportPart {
         let mut lines = self.summary.lines.clone();
-        for fix in self.worth_applying() {
-            lines.push(format!("{}: `{}`", fix.name, fix.options().join(" ")));
+        for fix in self.suggested_fixes() {
+            lines.push(format!("{}: `{}`", fix.name, fix.cli_flags().join(" ")));
         }
-        lines.extend(self.rejections());
+        lines.extend(self.rejection_lines());
 
-        Part {
+        ReportPart {
             title: TITLE.to_owned(),
             lines,
-            table: self.summary.tables.first().map(Table::to_grid),
+            table: self.summary.tables.first().map(SummaryTable::to_grid),
             chart: self.chart.clone(),
         }
     }
 
     /// The fixes that don't fail; all of them, if all do.
-    fn worth_applying(&self) -> impl Iterator<Item = &TestedFix> {
+    fn suggested_fixes(&self) -> impl Iterator<Item = &TestedFix> {
         let fails = |fix: &TestedFix| fix.status == Some(Status::Fail);
         let all_fail = self.tested.iter().all(fails);
         self.tested
@@ -129,7 +129,7 @@ impl FixComparison {
             .filter(move |fix| all_fail || !fails(fix))
     }
 
-    fn rejections(&self) -> impl Iterator<Item = String> {
+    fn rejection_lines(&self) -> impl Iterator<Item = String> {
         let line =
             |fix: &RejectedFix| escape(&format!("Not tested: {} ({})", fix.name, fix.reason));
         self.rejected.iter().map(line)

@@ -8,18 +8,18 @@ use edgelag_model::case::Case;
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{HypotheticalRead, Record};
 
-use super::{Why, pick_name};
+use super::{WhyReport, selection_label};
 use crate::analysis::{
     CacheEntry, DecisiveWrite, Example, FlowExplanation, LostUpdate, NodeId, ReadHistory,
     Redirection, RedirectionReason, probe_other_locations,
 };
 
-pub(super) fn json(why: &Why) -> String {
-    let context = &why.trial_context;
+pub(super) fn json(report: &WhyReport) -> String {
+    let context = &report.trial_context;
     let encoder = Encoder { case: context.case };
 
     let (mut reads, mut flows, mut lost_updates) = (Vec::new(), Vec::new(), Vec::new());
-    for (example, narrative) in why.examples.iter().zip(why.narratives()) {
+    for (example, narrative) in report.examples.iter().zip(report.narratives()) {
         let (list, mut entry) = match example {
             Example::StaleRead(read) => {
                 let probes = probe_other_locations(context, &read.facts.read);
@@ -33,7 +33,7 @@ pub(super) fn json(why: &Why) -> String {
         };
 
         let steps = narrative.steps.iter();
-        entry["pick"] = pick_name(example).into();
+        entry["pick"] = selection_label(example).into();
         entry["heading"] = json!(narrative.headline);
         entry["story"] = steps
             .map(
@@ -43,20 +43,20 @@ pub(super) fn json(why: &Why) -> String {
         list.push(entry);
     }
 
-    let all = json!({
-        "scenario": why.scenario,
+    let document = json!({
+        "scenario": report.scenario,
         "case": context.case.label,
         "seed": context.case.seed,
         "trial": context.trial,
         "settings_of_the_case": context.single_case.settings,
-        "fixes": why.fixes.map_or(&[][..], |fixes| &fixes.tested),
-        "rejected_fixes": why.fixes.map_or(&[][..], |fixes| &fixes.rejected),
-        "results": why.fixes.map(|fixes| &fixes.results),
+        "fixes": report.fixes.map_or(&[][..], |fixes| &fixes.tested),
+        "rejected_fixes": report.fixes.map_or(&[][..], |fixes| &fixes.rejected),
+        "results": report.fixes.map(|fixes| &fixes.results),
         "reads": reads,
         "flows": flows,
         "lost_updates": lost_updates,
     });
-    serde_json::to_string_pretty(&all).expect("facts are valid JSON") + "\n"
+    serde_json::to_string_pretty(&document).expect("facts are valid JSON") + "\n"
 }
 
 struct Encoder<'a> {
@@ -68,14 +68,14 @@ impl Encoder<'_> {
         &self.case.locations[location].name
     }
 
-    fn flow(&self, explained: &FlowExplanation) -> Value {
-        let flow = explained.flow();
+    fn flow(&self, explanation: &FlowExplanation) -> Value {
+        let flow = explanation.flow();
         let spec = &self.case.flows[flow.flow];
 
         let mut steps = Vec::new();
         for (step, attempts) in flow.attempts.iter().enumerate() {
-            let facts = explained.of_step(step);
-            let last = flow.result_of(step);
+            let facts = explanation.step_facts(step);
+            let last = flow.last_attempt(step);
             let attempts = attempts.iter().map(|attempt| self.attempt(attempt));
             steps.push(json!({
                 "namespace": self.case.namespaces[last.namespace].name,
@@ -90,10 +90,10 @@ impl Encoder<'_> {
         json!({
             "client": spec.name,
             "cause": flow.cause.name(),
-            "among": explained.pick.among,
+            "among": explanation.pick.candidate_count,
             "steps": steps,
-            "held_against_step": explained.earlier.as_ref().map(|earlier| earlier.step + 1),
-            "keep_needed_ns": flow.keep_needed.map(Duration::as_nanos),
+            "held_against_step": explanation.earlier.as_ref().map(|earlier| earlier.step + 1),
+            "keep_needed_ns": flow.required_retention.map(Duration::as_nanos),
         })
     }
 
@@ -111,8 +111,8 @@ impl Encoder<'_> {
     fn attempt(&self, attempt: &Record) -> Value {
         json!({
             "location": self.name(attempt.location),
-            "begun_ns": attempt.begun.signed_nanos(),
-            "ended_ns": attempt.ended().signed_nanos(),
+            "begun_ns": attempt.started_at.signed_nanos(),
+            "ended_ns": attempt.ended_at().signed_nanos(),
             "version": attempt.failure().is_none().then_some(attempt.version().number()),
             "failure": attempt.failure().map(Failure::name),
             "stale_cause": attempt.cause().map(Cause::name),
@@ -121,11 +121,11 @@ impl Encoder<'_> {
 
     fn write(&self, write: DecisiveWrite) -> Value {
         json!({
-            "client": self.case.populations[write.record.client.population].name,
+            "client": self.case.client_groups[write.record.client.client_group].name,
             "from": self.name(write.record.location),
             "version": write.record.version().number(),
-            "begun_ns": write.record.begun.signed_nanos(),
-            "committed_ns": write.committed.signed_nanos(),
+            "begun_ns": write.record.started_at.signed_nanos(),
+            "committed_ns": write.committed_at.signed_nanos(),
         })
     }
 
@@ -141,9 +141,12 @@ impl Encoder<'_> {
             .replicas
             .iter()
             .map(|&replica| self.replica(facts, replica));
-        let detours = served.detours.iter().map(|detour| self.detour(detour));
+        let redirections = served
+            .redirections
+            .iter()
+            .map(|redirection| self.redirection(redirection));
         let acknowledged = missed
-            .acknowledged
+            .acknowledged_by
             .iter()
             .map(|&location| self.name(location));
 
@@ -153,34 +156,34 @@ impl Encoder<'_> {
             "key_name": facts.key_name,
             "location": self.name(read.location),
             "served_at": self.name(served.at),
-            "detours": detours.collect::<Value>(),
-            "begun_ns": read.begun.signed_nanos(),
-            "ended_ns": read.ended().signed_nanos(),
+            "detours": redirections.collect::<Value>(),
+            "begun_ns": read.started_at.signed_nanos(),
+            "ended_ns": read.ended_at().signed_nanos(),
             "version": read.version().number(),
             "newest": facts.newest.number(),
             "behind": facts.behind,
-            "stale_by_ns": facts.overdue.as_nanos(),
+            "stale_by_ns": facts.stale_by.as_nanos(),
             "cause": facts.cause.name(),
             "missed": {
                 "version": missed.record.version().number(),
                 "from": self.name(missed.record.location),
-                "begun_ns": missed.record.begun.signed_nanos(),
+                "begun_ns": missed.record.started_at.signed_nanos(),
                 "coordinator": self.name(missed.coordinator),
                 "acknowledged_by": acknowledged.collect::<Value>(),
-                "committed_ns": missed.committed.signed_nanos(),
-                "answered_ns": known_nanos(missed.record.ended()),
+                "committed_ns": missed.committed_at.signed_nanos(),
+                "answered_ns": finite_nanos(missed.record.ended_at()),
             },
             "replicas": replicas.collect::<Value>(),
             "local_entry": value_path.local.map(|entry| self.cache(entry)),
             "edge_entry": value_path.edge.map(|entry| self.cache(entry)),
             "upper_entry": value_path.upper.map(|entry| self.cache(entry)),
-            "next_fresh_read_ns": facts.later_read.map(|later| later.begun.signed_nanos()),
+            "next_fresh_read_ns": facts.later_read.map(|later| later.started_at.signed_nanos()),
         })
     }
 
     fn replica(&self, facts: &ReadHistory, replica: NodeId) -> Value {
         let first = facts.new_values_at(replica).next();
-        let regressed = facts.setback_at(replica).map(|[before, after]| {
+        let regression = facts.last_rollback_at(replica).map(|[before, after]| {
             json!({
                 "at_ns": after.since.signed_nanos(),
                 "from": before.version.number(),
@@ -192,7 +195,7 @@ impl Encoder<'_> {
             "replica": self.name(replica.location),
             "since_ns": first.map(|held| held.since.signed_nanos()),
             "version": first.map(|held| held.version.number()),
-            "regressed": regressed,
+            "regressed": regression,
         })
     }
 
@@ -201,22 +204,22 @@ impl Encoder<'_> {
             "at": self.name(cache.location),
             "version": held.version.number(),
             "since_ns": held.since.signed_nanos(),
-            "until_ns": known_nanos(held.expires),
+            "until_ns": finite_nanos(held.expires),
         })
     }
 
-    fn detour(&self, detour: &Redirection) -> Value {
+    fn redirection(&self, redirection: &Redirection) -> Value {
         let mut entry = json!({
-            "from": self.name(detour.from),
-            "to": self.name(detour.to),
-            "sent_ns": detour.sent.signed_nanos(),
-            "came_ns": detour.arrived.signed_nanos(),
+            "from": self.name(redirection.from),
+            "to": self.name(redirection.to),
+            "sent_ns": redirection.sent.signed_nanos(),
+            "came_ns": redirection.arrived.signed_nanos(),
             "why": "hedged",
             "fault": null,
             "down_since_ns": null,
         });
 
-        if let RedirectionReason::Down { fault, since } = detour.why {
+        if let RedirectionReason::Down { fault, since } = redirection.reason {
             entry["why"] = "down".into();
             entry["fault"] = json!(self.case.faults[usize::from(fault)].name);
             entry["down_since_ns"] = since.signed_nanos().into();
@@ -227,12 +230,12 @@ impl Encoder<'_> {
     fn probe(&self, probe: &HypotheticalRead) -> Value {
         json!({
             "location": self.name(probe.location),
-            "behind": probe.result.map(|response| response.verdict.behind),
+            "behind": probe.result.map(|response| response.check.behind),
             "version": probe.result.map(|response| response.version.number()),
         })
     }
 }
 
-fn known_nanos(at: Time) -> Option<i64> {
+fn finite_nanos(at: Time) -> Option<i64> {
     (at != Time::NEVER).then_some(at.signed_nanos())
 }

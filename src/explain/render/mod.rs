@@ -2,27 +2,27 @@
 
 mod fixes;
 mod json;
+mod narrative;
 mod not_stale;
-mod story;
 mod terminal;
 mod typical;
 
 pub use fixes::{FixComparison, RejectedFix, TestedFix};
-pub(crate) use not_stale::{without_failed_flows, without_stale_reads};
-pub use story::Story;
-pub use typical::TypicalStory;
+pub use narrative::RenderedNarrative;
+pub(crate) use not_stale::{no_failed_flows_message, no_stale_reads_message};
+pub use typical::TypicalNarrative;
 
 use edgelag_experiment::Status;
 use edgelag_report::charts::Chart;
 use edgelag_report::text::format::csv_text;
-use edgelag_report::{Part, ResultFile, WHY_TABLE, csv};
+use edgelag_report::{ReportPart, ResultFile, WHY_TABLE, csv};
 
-use crate::analysis::{Example, Reason, TrialContext};
+use crate::analysis::{Example, SelectionReason, TrialContext};
 use crate::narrative::Narrative;
 
 /// Examples from one trial, and their fixes.
 #[derive(Clone, Copy)]
-pub struct Why<'a> {
+pub struct WhyReport<'a> {
     /// The scenario's name, as in its file name.
     pub scenario: &'a str,
     pub trial_context: TrialContext<'a>,
@@ -32,7 +32,7 @@ pub struct Why<'a> {
     pub fixes: Option<&'a FixComparison>,
 }
 
-impl Why<'_> {
+impl WhyReport<'_> {
     fn narratives(&self) -> impl Iterator<Item = Narrative<'_>> {
         self.examples
             .iter()
@@ -40,8 +40,8 @@ impl Why<'_> {
     }
 
     /// Yields the story of each example.
-    pub fn stories(&self) -> impl Iterator<Item = Story> {
-        self.narratives().map(|narrative| narrative.to_story())
+    pub fn rendered_narratives(&self) -> impl Iterator<Item = RenderedNarrative> {
+        self.narratives().map(|narrative| narrative.render())
     }
 
     fn charts(&self) -> impl Iterator<Item = Chart> {
@@ -53,8 +53,8 @@ impl Why<'_> {
     /// The table, a chart for each story, and that of the fixes.
     pub fn files(&self) -> Vec<ResultFile> {
         let mut files = vec![self.table()];
-        let of_fixes = self.fixes.and_then(|it| it.chart.clone());
-        for chart in self.charts().chain(of_fixes) {
+        let fixes_chart = self.fixes.and_then(|fixes| fixes.chart.clone());
+        for chart in self.charts().chain(fixes_chart) {
             files.push((format!("{}.svg", chart.name), chart.to_svg().into_bytes()));
         }
         files
@@ -62,15 +62,15 @@ impl Why<'_> {
 
     /// The parts of the page: each story, then the fixes. A story gets no second chart if it is
     /// among those that the page has `shown` already.
-    pub fn parts(&self, shown: &[Chart]) -> Vec<Part> {
+    pub fn parts(&self, existing_charts: &[Chart]) -> Vec<ReportPart> {
         let mut parts = Vec::new();
-        for (story, chart) in self.stories().zip(self.charts()) {
-            let is_new = shown.iter().all(|other| other.plot != chart.plot);
-            parts.push(Part {
-                title: story.heading,
-                lines: story.sentences,
+        for (narrative, chart) in self.rendered_narratives().zip(self.charts()) {
+            let is_new = existing_charts.iter().all(|other| other.plot != chart.plot);
+            parts.push(ReportPart {
+                title: narrative.heading,
+                lines: narrative.sentences,
                 chart: is_new.then_some(chart),
-                ..Part::default()
+                ..ReportPart::default()
             });
         }
         parts.extend(self.fixes.map(FixComparison::to_part));
@@ -87,45 +87,47 @@ impl Why<'_> {
         let case = self.trial_context.case;
         let mut rows = Vec::new();
 
-        for (position, (story, example)) in self.stories().zip(self.examples).enumerate() {
-            let of_story = TableRow {
+        for (position, (narrative, example)) in
+            self.rendered_narratives().zip(self.examples).enumerate()
+        {
+            let row = TableRow {
                 namespace: &case.namespaces[example.operation().namespace].name,
-                pick: pick_name(example),
+                pick: selection_label(example),
                 number: Some(position + 1),
                 ..TableRow::default()
             };
-            rows.push(of_story.cells(&case.label, "heading", &story.heading));
-            for sentence in &story.sentences {
-                rows.push(of_story.cells(&case.label, "sentence", sentence));
+            rows.push(row.cells(&case.label, "heading", &narrative.heading));
+            for sentence in &narrative.sentences {
+                rows.push(row.cells(&case.label, "sentence", sentence));
             }
         }
 
-        for line in self.fixes.iter().flat_map(|it| &it.summary.lines) {
+        for line in self.fixes.iter().flat_map(|fixes| &fixes.summary.lines) {
             rows.push(TableRow::default().cells(&case.label, "summary", line));
         }
-        for fix in self.fixes.iter().flat_map(|it| &it.tested) {
-            let of_fix = TableRow {
+        for fix in self.fixes.iter().flat_map(|fixes| &fixes.tested) {
+            let row = TableRow {
                 status: fix.status,
-                options: &fix.options().join(" "),
+                options: &fix.cli_flags().join(" "),
                 ..TableRow::default()
             };
-            rows.push(of_fix.cells(&case.label, "fix", &fix.name));
+            rows.push(row.cells(&case.label, "fix", &fix.name));
         }
         csv(WHY_TABLE, rows)
     }
 }
 
 /// Says why an example was picked, in one word for programs.
-fn pick_name(example: &Example) -> &'static str {
+fn selection_label(example: &Example) -> &'static str {
     match example {
         Example::FailedFlow(flow) => flow.flow().cause.name(),
         Example::LostUpdate(_) => "typical",
         Example::StaleRead(read) => match read.pick.reason {
-            Reason::Worst => "worst",
-            Reason::Typical => "typical",
-            Reason::OfCause(cause) => cause.name(),
-            Reason::Chosen => "chosen",
-            Reason::Nearest => "nearest",
+            SelectionReason::Worst => "worst",
+            SelectionReason::Typical => "typical",
+            SelectionReason::ForCause(cause) => cause.name(),
+            SelectionReason::Requested => "chosen",
+            SelectionReason::Nearest => "nearest",
         },
     }
 }

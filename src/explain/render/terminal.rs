@@ -2,26 +2,30 @@
 
 use itertools::Itertools;
 
-use edgelag_report::{sample_in_words, shell_quote};
+use edgelag_report::{describe_sample, shell_quote};
 use edgelag_scenario::text::escape;
 
-use super::Why;
-use super::not_stale::{failed_read, trial_name};
+use super::WhyReport;
+use super::not_stale::{describe_failed_read, trial_name};
 use crate::analysis::{Example, RecordedTrial};
 
-impl Why<'_> {
+impl WhyReport<'_> {
     /// Returns the title, the stories, and what was simulated, without wrapping any lines.
     pub(crate) fn to_text(self, title: &str, trial: &RecordedTrial) -> String {
-        let stories = self
+        let narratives = self
             .narratives()
             .map(|narrative| narrative.to_text())
             .join("\n");
-        let others = match self.examples {
+        let other_failures = match self.examples {
             [Example::FailedFlow(_), ..] => self.other_failed_flows(trial),
-            _ => failed_read(trial),
+            _ => describe_failed_read(trial),
         };
 
-        let paragraphs = [escape(title), stories + &self.what_was_simulated(), others];
+        let paragraphs = [
+            escape(title),
+            narratives + &self.describe_trial(),
+            other_failures,
+        ];
         paragraphs
             .iter()
             .map(|text| text.trim_end())
@@ -43,27 +47,26 @@ impl Why<'_> {
     fn other_failed_flows(&self, trial: &RecordedTrial) -> String {
         let mut text = String::new();
         for (index, flow) in trial.case.indexed_flows() {
-            let explained = self
-                .examples.iter().filter(|example| matches!(example, Example::FailedFlow(one) if one.flow().flow == index))
+            let example_count = self
+                .examples.iter().filter(|example| matches!(example, Example::FailedFlow(failure) if failure.flow().flow == index))
                 .count();
-            let failed = trial.flows[index].outcomes().failed;
-            let causes = failed.iter().filter(|&&count| count > 0).count();
+            let failure_counts = trial.flows[index].outcomes().failed;
+            let causes = failure_counts.iter().filter(|&&count| count > 0).count();
 
             let name = escape(&flow.name);
-            let option = format!("--client {}", shell_quote(&name));
-            if explained == 0 && causes > 0 {
-                text += &format!("Flows of {name} also fail: {option}\n");
-            } else if explained < causes {
-                text += &format!(
-                    "Flows of {name} also fail for other reasons: {option} --each-cause\n"
-                );
+            let flag = format!("--client {}", shell_quote(&name));
+            if example_count == 0 && causes > 0 {
+                text += &format!("Flows of {name} also fail: {flag}\n");
+            } else if example_count < causes {
+                text +=
+                    &format!("Flows of {name} also fail for other reasons: {flag} --each-cause\n");
             }
         }
 
         text
     }
 
-    fn what_was_simulated(&self) -> String {
+    fn describe_trial(&self) -> String {
         let context = self.trial_context;
         let case = context.case;
 
@@ -72,17 +75,17 @@ impl Why<'_> {
             trial_name(case, context.trial),
             case.seed
         );
-        if let Some(sample) = sample_in_words(&[case]) {
+        if let Some(sample) = describe_sample(&[case]) {
             text += &format!("; {sample}");
         }
         text.push('\n');
 
-        let dated = case
-            .populations
+        let trace_start = case
+            .client_groups
             .iter()
-            .filter_map(|one| one.trace.as_ref())
+            .filter_map(|group| group.trace.as_ref())
             .find_map(|trace| Some((trace.describe_start()?, &trace.file)));
-        if let Some((start, file)) = dated {
+        if let Some((start, file)) = trace_start {
             text += &format!("0 s is {start} in {}\n", escape(file));
         }
 

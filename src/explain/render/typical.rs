@@ -2,7 +2,7 @@
 
 use edgelag_experiment::{CaseTrials, Decision};
 use edgelag_model::case::MetricKey;
-use edgelag_report::{Bundle, Illustrations, STORY};
+use edgelag_report::{Bundle, NARRATIVE, Visuals};
 
 use crate::analysis::{Example, FailingTrial, StaleKey, leads_with_lost_updates};
 use crate::narrative::Narrative;
@@ -10,15 +10,15 @@ use crate::narrative::Narrative;
 /// Where to find a typical stale read or failed flow. It is noted while the trials are in memory,
 /// and simulated again only for the report of a single case.
 #[derive(Debug, Default)]
-pub struct TypicalStory {
+pub struct TypicalNarrative {
     stale_key: Option<StaleKey>,
     failing_trial: Option<FailingTrial>,
 }
 
-impl TypicalStory {
+impl TypicalNarrative {
     /// Looks for a story in the trials of one case.
-    pub fn from_trials(trials: &CaseTrials) -> TypicalStory {
-        TypicalStory {
+    pub fn from_trials(trials: &CaseTrials) -> TypicalNarrative {
+        TypicalNarrative {
             stale_key: StaleKey::new(trials),
             failing_trial: FailingTrial::new(trials),
         }
@@ -26,8 +26,8 @@ impl TypicalStory {
 
     /// Takes what this case lacks from a later one.
     #[must_use]
-    pub fn or(self, later: TypicalStory) -> TypicalStory {
-        TypicalStory {
+    pub fn or(self, later: TypicalNarrative) -> TypicalNarrative {
+        TypicalNarrative {
             stale_key: self.stale_key.or(later.stale_key),
             failing_trial: self
                 .failing_trial
@@ -39,12 +39,12 @@ impl TypicalStory {
 
     /// The charts of a run, including the story. This may repeat part of a trial. `decision` must
     /// be [`Bundle::decision`].
-    pub fn illustrate(&self, bundle: &Bundle, decision: &Decision) -> Illustrations {
-        let mut illustrations = bundle.illustrations(decision);
+    pub fn visuals(&self, bundle: &Bundle, decision: &Decision) -> Visuals {
+        let mut visuals = bundle.visuals(decision);
 
         // After an interruption, nobody wants to wait for another simulation.
         if bundle.partial || decision.candidates.len() != 1 {
-            return illustrations;
+            return visuals;
         }
 
         let scenario = bundle.scenario;
@@ -58,7 +58,7 @@ impl TypicalStory {
             )
         });
 
-        let found = match (&self.failing_trial, &self.stale_key) {
+        let replay = match (&self.failing_trial, &self.stale_key) {
             (Some(trial), _) if trial.flow.is_some() || loses_updates => {
                 trial.explain(scenario, operations)
             }
@@ -67,16 +67,16 @@ impl TypicalStory {
                 .map(|read| (read.case, Example::StaleRead(Box::new(read.explanation)))),
             _ => None,
         };
-        if let Some((position, example)) = found {
-            let case = &scenario.cases[position];
+        if let Some((case_index, example)) = replay {
+            let case = &scenario.cases[case_index];
             let mut narrative = Narrative::new(case, &example);
             if case.sample.is_some() && matches!(example, Example::StaleRead(_)) {
                 narrative.caption += ", without load from other keys";
             }
-            illustrations
+            visuals
                 .charts
-                .push(narrative.to_chart(STORY.to_owned()));
+                .push(narrative.to_chart(NARRATIVE.to_owned()));
         }
-        illustrations
+        visuals
     }
 }

@@ -16,7 +16,7 @@ pub(crate) use validate::CardFormat;
 pub(crate) use validate::ValidateArgs;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub enum MeasureCommand {
     /// Measure staleness in a real store
     ///
     /// Writes and reads a test key with the commands that you provide. Prints the stale-read rate

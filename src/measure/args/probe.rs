@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::{Args as ClapArgs, ValueHint};
 
-use edgelag_cli::args::{ForceArg, interval};
+use edgelag_cli::args::{ForceArg, parse_interval};
 
 use super::store_command::StoreCommand;
 
@@ -39,13 +39,13 @@ pub struct ProbeArgs {
     )]
     pub(crate) writes: u32,
     /// Mean time between two writes
-    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = interval)]
+    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_interval)]
     pub(crate) write_every: Duration,
     /// Time between two reads at each location. This limits the resolution
-    #[arg(long, value_name = "TIME", default_value = "50ms", value_parser = interval)]
+    #[arg(long, value_name = "TIME", default_value = "50ms", value_parser = parse_interval)]
     pub(crate) read_every: Duration,
     /// Timeout for each command, and for the first write to become visible
-    #[arg(long, value_name = "TIME", default_value = "1min", value_parser = interval)]
+    #[arg(long, value_name = "TIME", default_value = "1min", value_parser = parse_interval)]
     pub(crate) limit: Duration,
     /// File for all reads and writes, in the format of `edgelag history export`
     #[arg(

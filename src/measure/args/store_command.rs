@@ -3,16 +3,16 @@
 use thiserror::Error;
 
 /// Stands for the key in a command.
-const KEY: &str = "{key}";
+const KEY_PLACEHOLDER: &str = "{key}";
 /// Stands for the value in a command that writes.
-const VALUE: &str = "{value}";
+const VALUE_PLACEHOLDER: &str = "{value}";
 
 /// A command that writes or reads at a location. It runs without a shell.
 #[derive(Clone, Debug)]
 pub(crate) struct StoreCommand {
     pub(crate) location: String,
     /// The program and its arguments, with placeholders. There is at least one argument.
-    words: Vec<String>,
+    argv: Vec<String>,
 }
 
 /// Why a text is no [`StoreCommand`].
@@ -26,11 +26,11 @@ pub(super) enum CommandError {
 
 impl StoreCommand {
     pub(super) fn parse_put(text: &str) -> Result<StoreCommand, CommandError> {
-        StoreCommand::parse(text, "writer", &[KEY, VALUE])
+        StoreCommand::parse(text, "writer", &[KEY_PLACEHOLDER, VALUE_PLACEHOLDER])
     }
 
     pub(super) fn parse_get(text: &str) -> Result<StoreCommand, CommandError> {
-        StoreCommand::parse(text, "reader", &[KEY])
+        StoreCommand::parse(text, "reader", &[KEY_PLACEHOLDER])
     }
 
     /// The text can begin with the location, as in `SIN=curl …`.
@@ -43,30 +43,33 @@ impl StoreCommand {
             Some((name, command)) if is_location_name(name) => (name, command),
             _ => (default_location, text),
         };
-        let words = shlex::split(command).ok_or(CommandError::OpenQuote)?;
+        let argv = shlex::split(command).ok_or(CommandError::OpenQuote)?;
 
         for &placeholder in placeholders {
-            let mut arguments = words.iter().skip(1);
+            let mut arguments = argv.iter().skip(1);
             if !arguments.any(|argument| argument.contains(placeholder)) {
                 return Err(CommandError::MissingPlaceholder { placeholder });
             }
         }
         Ok(StoreCommand {
             location: location.to_owned(),
-            words,
+            argv,
         })
     }
 
     /// The first word, as the user wrote it.
     pub(crate) fn program(&self) -> &str {
-        &self.words[0]
+        &self.argv[0]
     }
 
     /// The program and its arguments, with the placeholders filled in.
-    pub(crate) fn words_for(&self, key: &str, value: &str) -> Vec<String> {
-        self.words
+    pub(crate) fn expand(&self, key: &str, value: &str) -> Vec<String> {
+        self.argv
             .iter()
-            .map(|word| word.replace(KEY, key).replace(VALUE, value))
+            .map(|arg| {
+                arg.replace(KEY_PLACEHOLDER, key)
+                    .replace(VALUE_PLACEHOLDER, value)
+            })
             .collect()
     }
 }

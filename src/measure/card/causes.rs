@@ -9,37 +9,39 @@ use itertools::Itertools;
 use edgelag_model::case::{MetricName, Stat};
 use edgelag_report::text::numbers::seconds;
 
-use super::groups::{ComparedPercentiles, Group, share_of};
-use crate::validation::{Conformity, Validated};
+use super::groups::{ComparedPercentiles, MetricGroup, quantile_level};
+use crate::validation::{ValidatedMetric, ValidationStatus};
 
 /// A smaller difference of latencies shows nothing, in seconds.
-const NOTICEABLE: f64 = 0.001;
+const NOISE_FLOOR: f64 = 0.001;
 /// A measured median that is not within these multiples of its prediction suggests another unit.
 const PLAUSIBLE_RATIOS: Range<f64> = 0.003..300.0;
 /// Requests that are faster or slower than predicted by this factor were answered somewhere else.
 const OTHER_LOCATION_FACTOR: f64 = 2.0;
 
 /// What differs, and which assumption of the scenario explains it. At least one group must differ.
-pub(super) fn differences(groups: &[Group]) -> Vec<String> {
-    if let Some(queue) = CommonQueue::find(groups) {
-        return queue.sentences();
+pub(super) fn diagnose(groups: &[MetricGroup]) -> Vec<String> {
+    if let Some(queue) = SharedQueue::detect(groups) {
+        return queue.describe();
     }
 
-    let differing: Vec<Group> = groups
+    let mismatches: Vec<MetricGroup> = groups
         .iter()
         .copied()
         .filter(|group| group.differs())
         .collect();
-    let names = differing.iter().map(|group| group.name()).join(", ");
-    let verdict = if is_one_location(&differing) && !is_one_location(groups) {
+    let names = mismatches.iter().map(|group| group.name()).join(", ");
+    let verdict = if is_single_location(&mismatches) && !is_single_location(groups) {
         format!("The simulation differs in only one location: {names}.")
     } else {
         format!("The simulation does not fit: {names}.")
     };
 
     let mut names_by_cause: IndexMap<String, Vec<String>> = IndexMap::new();
-    for group in differing {
-        let names = names_by_cause.entry(cause(group, groups)).or_default();
+    for group in mismatches {
+        let names = names_by_cause
+            .entry(likely_cause(group, groups))
+            .or_default();
         names.push(group.name());
     }
 
@@ -55,13 +57,13 @@ pub(super) fn differences(groups: &[Group]) -> Vec<String> {
     sentences
 }
 
-fn is_one_location(groups: &[Group]) -> bool {
+fn is_single_location(groups: &[MetricGroup]) -> bool {
     groups.iter().map(|group| group.location()).all_equal()
 }
 
 /// A queue at the store that the scenario lacks. The wait in it varies, but its mean does not
 /// depend on where requests come from and what they do.
-struct CommonQueue {
+struct SharedQueue {
     /// The least mean wait of any group, in seconds.
     shortest_wait: f64,
     /// The greatest one.
@@ -70,15 +72,15 @@ struct CommonQueue {
     is_saturated: bool,
 }
 
-impl CommonQueue {
+impl SharedQueue {
     /// `None` unless a latency differs, and all latencies look as if they had about the same wait.
-    fn find(groups: &[Group]) -> Option<CommonQueue> {
+    fn detect(groups: &[MetricGroup]) -> Option<SharedQueue> {
         let mut any_differs = false;
         let mut shortest_wait = f64::INFINITY;
         let mut longest_wait = 0.0;
         let mut fastest_prediction = f64::INFINITY;
         for &group in groups {
-            if !group.is_of(MetricName::Latency) {
+            if !group.has_metric(MetricName::Latency) {
                 continue;
             }
 
@@ -98,14 +100,14 @@ impl CommonQueue {
         if !any_differs || longest_wait >= 2.0 * shortest_wait {
             return None;
         }
-        Some(CommonQueue {
+        Some(SharedQueue {
             shortest_wait,
             longest_wait,
             is_saturated: shortest_wait > fastest_prediction,
         })
     }
 
-    fn sentences(&self) -> Vec<String> {
+    fn describe(&self) -> Vec<String> {
         let load = if self.is_saturated {
             "saturated"
         } else {
@@ -130,27 +132,27 @@ impl CommonQueue {
 
 /// A queue makes no request faster, delays most of them, and delays them by different times.
 fn looks_like_queueing(percentiles: &ComparedPercentiles, mean_wait: f64) -> bool {
-    let of_fastest = excess(percentiles.lowest);
-    let of_slowest = excess(percentiles.highest);
+    let fastest_excess = excess(percentiles.lowest);
+    let slowest_excess = excess(percentiles.highest);
 
-    let none_is_faster = of_fastest > -NOTICEABLE;
+    let none_is_faster = fastest_excess > -NOISE_FLOOR;
     let most_wait = excess(percentiles.median) > mean_wait / 10.0;
-    let waits_vary = of_fastest < mean_wait / 2.0 || of_slowest > 2.0 * mean_wait;
-    mean_wait > NOTICEABLE && none_is_faster && most_wait && waits_vary
+    let waits_vary = fastest_excess < mean_wait / 2.0 || slowest_excess > 2.0 * mean_wait;
+    mean_wait > NOISE_FLOOR && none_is_faster && most_wait && waits_vary
 }
 
 /// What explains that the values of a group differ, and which part of the scenario to check.
-fn cause(group: Group, groups: &[Group]) -> String {
-    if group.is_of(MetricName::Latency)
+fn likely_cause(group: MetricGroup, groups: &[MetricGroup]) -> String {
+    if group.has_metric(MetricName::Latency)
         && let Some(percentiles) = group.percentiles()
     {
-        return cause_of_latency(group, &percentiles, groups);
+        return likely_latency_cause(group, &percentiles, groups);
     }
 
-    if group.is_of(MetricName::StaleRate) || group.is_of(MetricName::TVisibility) {
+    if group.has_metric(MetricName::StaleRate) || group.has_metric(MetricName::TVisibility) {
         "Writes propagate at a different speed: check `replication`, `network` and the TTLs."
             .to_owned()
-    } else if group.is_of(MetricName::ErrorRate) {
+    } else if group.has_metric(MetricName::ErrorRate) {
         "The error rate differs: check the faults (`fault`), timeouts and retries.".to_owned()
     } else {
         "Check the cache TTLs and keys (`cache`, `keys`).".to_owned()
@@ -158,11 +160,15 @@ fn cause(group: Group, groups: &[Group]) -> String {
 }
 
 /// The first explanation that fits, from the most specific to the most general.
-fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[Group]) -> String {
+fn likely_latency_cause(
+    group: MetricGroup,
+    percentiles: &ComparedPercentiles,
+    groups: &[MetricGroup],
+) -> String {
     let operation = group.operation();
     let median = percentiles.median;
     // The lowest percentiles, as far as they are much faster than predicted.
-    let much_faster: Vec<&Validated> = percentiles
+    let much_faster: Vec<&ValidatedMetric> = percentiles
         .all
         .iter()
         .copied()
@@ -171,7 +177,7 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
 
     let is_predicted_nearby = if much_faster.is_empty() {
         let lowest = percentiles.lowest;
-        lowest.verdict == Conformity::Fail && lowest.predicted.value == 0.0
+        lowest.verdict == ValidationStatus::Fail && lowest.predicted.value == 0.0
     } else {
         ratio(median) > OTHER_LOCATION_FACTOR
     };
@@ -197,7 +203,7 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
         );
     }
 
-    if median.verdict != Conformity::Fail {
+    if median.verdict != ValidationStatus::Fail {
         return "Only the slowest requests differ: check rare delays, such as pauses, lost packets \
                 and retries."
             .to_owned();
@@ -221,30 +227,30 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
 /// Whether all percentiles up to p90 exceed their prediction by about `shift` seconds. Higher ones
 /// are too noisy to tell.
 fn is_shifted_by(percentiles: &ComparedPercentiles, shift: f64) -> bool {
-    let tolerance = (shift.abs() / 4.0).max(NOTICEABLE);
+    let tolerance = (shift.abs() / 4.0).max(NOISE_FLOOR);
     percentiles
         .all
         .iter()
-        .filter(|value| share_of(value).is_some_and(|share| share <= 0.9))
+        .filter(|value| quantile_level(value).is_some_and(|q| q <= 0.9))
         .all(|value| (excess(value) - shift).abs() < tolerance)
 }
 
 /// Whether some group fits, but none at this location.
-fn fits_only_elsewhere(location: &str, groups: &[Group]) -> bool {
-    let fitting: Vec<&str> = groups
+fn fits_only_elsewhere(location: &str, groups: &[MetricGroup]) -> bool {
+    let matching_locations: Vec<&str> = groups
         .iter()
         .filter(|group| !group.differs())
         .map(|group| group.location())
         .collect();
-    !fitting.is_empty() && !fitting.contains(&location)
+    !matching_locations.is_empty() && !matching_locations.contains(&location)
 }
 
 /// How much longer requests take than predicted, in seconds.
-fn excess(value: &Validated) -> f64 {
+fn excess(value: &ValidatedMetric) -> f64 {
     value.measured.estimate.value - value.predicted.value
 }
 
 /// How many times as long as predicted they take.
-fn ratio(value: &Validated) -> f64 {
+fn ratio(value: &ValidatedMetric) -> f64 {
     value.measured.estimate.value / value.predicted.value
 }

@@ -5,28 +5,28 @@ use std::iter::repeat_n;
 
 use edgelag_model::case::Unit;
 use edgelag_report::charts::fit::{Fit, MAX_PAIRS, Pair};
-use edgelag_report::charts::values::{Value, for_drawing};
+use edgelag_report::charts::values::{LabeledValue, round_for_chart};
 use edgelag_report::charts::{Chart, Plot, Tone};
 use edgelag_report::text::numbers::precise;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 
-use super::groups::{groups, measured_name};
-use crate::validation::{Conformity, Validated};
+use super::groups::{display_name, groups};
+use crate::validation::{ValidatedMetric, ValidationStatus};
 
 /// The measured values against the predicted ones, below the `verdict`.
-pub(super) fn chart(verdict: String, scenario_title: &str, values: &[Validated]) -> Chart {
+pub(super) fn chart(verdict: String, scenario_title: &str, values: &[ValidatedMetric]) -> Chart {
     let mut blocks = Vec::new();
     for (block, group) in groups(values).into_iter().enumerate() {
         blocks.extend(repeat_n(block, group.values.len()));
     }
 
     let mut worst_first: Vec<usize> = (0..values.len()).collect();
-    worst_first.sort_by_key(|&at| Reverse(values[at].verdict));
+    worst_first.sort_by_key(|&i| Reverse(values[i].verdict));
     let (shown, omitted) = worst_first.split_at_mut(values.len().min(MAX_PAIRS));
     shown.sort_unstable();
 
-    let pairs = shown.iter().map(|&at| pair(blocks[at], &values[at]));
-    let omitted: Vec<Conformity> = omitted.iter().map(|&at| values[at].verdict).collect();
+    let pairs = shown.iter().map(|&i| pair(blocks[i], &values[i]));
+    let omitted: Vec<ValidationStatus> = omitted.iter().map(|&i| values[i].verdict).collect();
 
     let mut subtitle = "Each block has its own scale.".to_owned();
     if !scenario_title.is_empty() {
@@ -43,24 +43,24 @@ pub(super) fn chart(verdict: String, scenario_title: &str, values: &[Validated])
     }
 }
 
-fn pair(block: usize, value: &Validated) -> Pair {
+fn pair(block: usize, value: &ValidatedMetric) -> Pair {
     let (remark, tone) = match value.verdict {
-        Conformity::Pass => ("", Tone::Neutral),
-        Conformity::Inconclusive => ("inconclusive", Tone::Neutral),
-        Conformity::Fail => ("differs", Tone::Failed),
+        ValidationStatus::Pass => ("", Tone::Neutral),
+        ValidationStatus::Inconclusive => ("inconclusive", Tone::Neutral),
+        ValidationStatus::Fail => ("differs", Tone::Failed),
     };
 
     Pair {
-        name: measured_name(&value.measured),
+        name: display_name(&value.measured),
         block,
-        measured: at_mark(&value.measured.estimate, value.unit),
-        predicted: at_mark(&value.predicted, value.unit),
+        measured: labeled_value(&value.measured.estimate, value.unit),
+        predicted: labeled_value(&value.predicted, value.unit),
         remark: remark.to_owned(),
         tone,
     }
 }
 
-fn at_mark(estimate: &Estimate, unit: Unit) -> Value {
+fn labeled_value(estimate: &IntervalEstimate, unit: Unit) -> LabeledValue {
     let format_value = |value| precise(unit, value);
     let mut text = format_value(estimate.value);
 
@@ -76,11 +76,11 @@ fn at_mark(estimate: &Estimate, unit: Unit) -> Value {
         }
     }
 
-    Value {
+    LabeledValue {
         is_at_least: false,
         bounds: None,
         number: if estimate.value.is_finite() {
-            Some(for_drawing(estimate.value))
+            Some(round_for_chart(estimate.value))
         } else {
             None
         },
@@ -90,12 +90,12 @@ fn at_mark(estimate: &Estimate, unit: Unit) -> Value {
 }
 
 /// `Only in the table: 3 differing and 40 agreeing values.`
-fn footnote(omitted: &[Conformity]) -> String {
+fn footnote(omitted: &[ValidationStatus]) -> String {
     let mut counts = Vec::new();
     for (verdict, adjective) in [
-        (Conformity::Fail, "differing"),
-        (Conformity::Inconclusive, "inconclusive"),
-        (Conformity::Pass, "agreeing"),
+        (ValidationStatus::Fail, "differing"),
+        (ValidationStatus::Inconclusive, "inconclusive"),
+        (ValidationStatus::Pass, "agreeing"),
     ] {
         let count = omitted.iter().filter(|&&other| other == verdict).count();
         if count > 0 {

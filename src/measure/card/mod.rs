@@ -9,34 +9,34 @@ use itertools::Itertools;
 use serde_json::json;
 
 use edgelag_model::case::Unit;
-use edgelag_report::Part;
+use edgelag_report::ReportPart;
 use edgelag_report::charts::Chart;
 use edgelag_report::text::grid::{Cell, Grid};
 use edgelag_report::text::numbers::{format_estimate, precise};
 
 use crate::observation::Observation;
-use crate::validation::{Conformity, Validated, Validation};
-use groups::{groups, measured_name};
+use crate::validation::{ValidatedMetric, Validation, ValidationStatus};
+use groups::{display_name, groups};
 
 /// The sentences and the table of a comparison with measurements.
-pub(crate) fn validation(title: &str, validation: &Validation) -> Part {
+pub(crate) fn validation_report(title: &str, validation: &Validation) -> ReportPart {
     let headings = ["", "measured", "predicted", "difference"];
     let mut rows = vec![headings.into_iter().map(Cell::from).collect()];
     rows.extend(validation.values.iter().map(table_row));
     rows.extend(validation.unpredicted.iter().map(row_without_prediction));
 
-    Part {
+    ReportPart {
         title: title.to_owned(),
-        lines: sentences(validation),
+        lines: summary_lines(validation),
         table: Some(Grid::new(rows)),
-        ..Part::default()
+        ..ReportPart::default()
     }
 }
 
 /// The measured values against the predicted ones, with the verdict as title. Of many values it
 /// shows those that fit worst, and counts the others.
 pub(crate) fn validation_chart(title: &str, validation: &Validation) -> Chart {
-    let verdict = sentences(validation).swap_remove(0);
+    let verdict = summary_lines(validation).swap_remove(0);
     chart::chart(verdict, title, &validation.values)
 }
 
@@ -44,7 +44,7 @@ pub(crate) fn validation_chart(title: &str, validation: &Validation) -> Chart {
 pub(crate) fn validation_json(validation: &Validation) -> String {
     let document = json!({
         "verdict": validation.verdict(),
-        "sentences": sentences(validation),
+        "sentences": summary_lines(validation),
         "values": validation.values,
         "unpredicted": validation.unpredicted,
         "omissions": validation.omissions,
@@ -53,39 +53,39 @@ pub(crate) fn validation_json(validation: &Validation) -> String {
 }
 
 /// The verdict, followed by causes or advice.
-fn sentences(validation: &Validation) -> Vec<String> {
-    let counts = agreement_counts(&validation.values);
+fn summary_lines(validation: &Validation) -> Vec<String> {
+    let counts = format_counts(&validation.values);
 
     match validation.verdict() {
-        Conformity::Pass => vec![format!("The simulation fits your measurements: {counts}.")],
-        Conformity::Inconclusive if !validation.unpredicted.is_empty() => vec![
+        ValidationStatus::Pass => vec![format!("The simulation fits your measurements: {counts}.")],
+        ValidationStatus::Inconclusive if !validation.unpredicted.is_empty() => vec![
             format!(
                 "It is unknown whether the simulation fits: it does not predict {}. Of the rest, \
                  {counts}.",
-                first_names(&validation.unpredicted)
+                format_names(&validation.unpredicted)
             ),
             "Add clients that run these operations there, and use more than one trial.".to_owned(),
         ],
-        Conformity::Inconclusive if !validation.omissions.is_empty() => vec![
+        ValidationStatus::Inconclusive if !validation.omissions.is_empty() => vec![
             format!(
                 "It is unknown whether the simulation fits: not all measurements were compared. Of \
                  the rest, {counts}."
             ),
             validation.omissions.join("; "),
         ],
-        Conformity::Inconclusive => vec![
+        ValidationStatus::Inconclusive => vec![
             format!("Too few samples to tell whether the simulation fits: {counts}."),
             "Measure for longer; if the predicted intervals are wide, add `--trials`.".to_owned(),
         ],
-        Conformity::Fail => causes::differences(&groups(&validation.values)),
+        ValidationStatus::Fail => causes::diagnose(&groups(&validation.values)),
     }
 }
 
 /// `SIN write p50, SIN write p90 and 4 more`.
-fn first_names(values: &[Observation]) -> String {
+fn format_names(values: &[Observation]) -> String {
     const MAX_NAMES: usize = 2;
 
-    let names = values.iter().take(MAX_NAMES).map(measured_name).join(", ");
+    let names = values.iter().take(MAX_NAMES).map(display_name).join(", ");
     if values.len() <= MAX_NAMES {
         return names;
     }
@@ -93,7 +93,7 @@ fn first_names(values: &[Observation]) -> String {
 }
 
 /// `5 values agree, too few samples for 2`.
-fn agreement_counts(values: &[Validated]) -> String {
+fn format_counts(values: &[ValidatedMetric]) -> String {
     let count = |verdict| {
         values
             .iter()
@@ -101,43 +101,43 @@ fn agreement_counts(values: &[Validated]) -> String {
             .count()
     };
 
-    let mut text = match count(Conformity::Pass) {
+    let mut text = match count(ValidationStatus::Pass) {
         1 => "1 value agrees".to_owned(),
-        agreeing => format!("{agreeing} values agree"),
+        passes => format!("{passes} values agree"),
     };
-    let inconclusive = count(Conformity::Inconclusive);
+    let inconclusive = count(ValidationStatus::Inconclusive);
     if inconclusive > 0 {
         text += &format!(", too few samples for {inconclusive}");
     }
     text
 }
 
-fn table_row(value: &Validated) -> Vec<Cell> {
+fn table_row(value: &ValidatedMetric) -> Vec<Cell> {
     vec![
-        measured_name(&value.measured).into(),
+        display_name(&value.measured).into(),
         format_estimate(&value.measured.estimate, value.unit).into(),
         format_estimate(&value.predicted, value.unit).into(),
-        format!("{} {}", difference(value), value.verdict.symbol()).into(),
+        format!("{} {}", format_difference(value), value.verdict.symbol()).into(),
     ]
 }
 
 fn row_without_prediction(measured: &Observation) -> Vec<Cell> {
     vec![
-        measured_name(measured).into(),
+        display_name(measured).into(),
         format_estimate(&measured.estimate, measured.unit()).into(),
         "none".into(),
-        Conformity::Inconclusive.symbol().into(),
+        ValidationStatus::Inconclusive.symbol().into(),
     ]
 }
 
 /// How far the prediction is from the measurement: `3 points`, `+12%` or `× 40`.
-fn difference(value: &Validated) -> String {
+fn format_difference(value: &ValidatedMetric) -> String {
     /// Beyond this ratio, a factor is easier to read than a percentage.
     const MAX_RATIO_IN_PERCENT: f64 = 10.0;
 
     let measured = value.measured.estimate.value;
     let predicted = value.predicted.value;
-    if value.unit == Unit::Share {
+    if value.unit == Unit::Fraction {
         return format!(
             "{} points",
             precise(Unit::Count, 100.0 * (predicted - measured))

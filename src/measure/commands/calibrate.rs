@@ -7,14 +7,14 @@ use edgelag_cli::output::{display_path, print_message, print_scenario};
 use crate::args::{CalibrateArgs, aliases};
 use crate::commands::files::{print_warnings, read_measurements};
 use crate::fragment::{fragment, toml_string};
-use crate::measured::Purpose;
+use crate::measurements::ReadPurpose;
 
 /// Prints the part of the scenario, or writes it to a file that scenarios can extend.
 pub(crate) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
     input::register(&args.files);
     let out = args.force.claim_if_given(args.out.as_deref())?;
 
-    let files = read_measurements(&args.files, Purpose::Calibration)?;
+    let files = read_measurements(&args.files, ReadPurpose::Calibration)?;
     let fragment = fragment(files, &aliases(&args.location)).map_err(CliError::user)?;
     print_warnings(&fragment.warnings);
 

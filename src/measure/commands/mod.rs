@@ -9,18 +9,20 @@ use std::process::ExitCode;
 
 use edgelag_cli::CliError;
 
-use crate::args::Command;
+use crate::args::MeasureCommand;
 
-impl Command {
+impl MeasureCommand {
     /// Runs the command and returns its exit code.
     ///
     /// # Errors
     /// The input is invalid, or a file cannot be read or written.
     pub fn run(&self) -> Result<ExitCode, CliError> {
         match self {
-            Command::Probe(args) => probe::probe(args),
-            Command::Calibrate(args) => calibrate::calibrate(args).map(|()| ExitCode::SUCCESS),
-            Command::Validate(args) => validate::validate(args),
+            MeasureCommand::Probe(args) => probe::probe(args),
+            MeasureCommand::Calibrate(args) => {
+                calibrate::calibrate(args).map(|()| ExitCode::SUCCESS)
+            }
+            MeasureCommand::Validate(args) => validate::validate(args),
         }
     }
 }

@@ -10,7 +10,7 @@ use super::knots::knots;
 use super::{Bucket, Distribution, Source, percentile_name};
 
 /// What a description names.
-const DESCRIBED_SHARES: [f64; 5] = [0.5, 0.9, 0.95, 0.99, 0.999];
+const DESCRIBED_LEVELS: [f64; 5] = [0.5, 0.9, 0.95, 0.99, 0.999];
 const KNOTS_PER_LINE: usize = 3;
 
 /// The unit of the values of a distribution.
@@ -33,63 +33,63 @@ impl Unit {
 impl Distribution {
     /// The number of samples, the usual quantiles and the mean, and what the file does not show.
     pub(crate) fn describe(&self, unit: Unit) -> String {
-        let mut known = Vec::new();
-        let mut unknown = Vec::new();
-        let has_least = match self.source {
+        let mut known_stats = Vec::new();
+        let mut missing_percentiles = Vec::new();
+        let has_min = match self.source {
             Source::Samples => true,
-            Source::Summary => self.least() > 0.0,
+            Source::Summary => self.min_value() > 0.0,
             Source::Buckets | Source::Percentiles => false,
         };
-        if has_least {
-            known.push(format!("least {}", unit.format(self.least())));
+        if has_min {
+            known_stats.push(format!("least {}", unit.format(self.min_value())));
         }
-        for share in DESCRIBED_SHARES {
-            match self.describe_quantile(share, unit) {
-                Some(text) => known.push(format!("{} {text}", percentile_name(share))),
-                None => unknown.push(percentile_name(share)),
+        for q in DESCRIBED_LEVELS {
+            match self.describe_quantile(q, unit) {
+                Some(text) => known_stats.push(format!("{} {text}", percentile_name(q))),
+                None => missing_percentiles.push(percentile_name(q)),
             }
         }
         if let Some(mean) = self.mean {
-            known.push(format!("mean {}", unit.format(mean)));
+            known_stats.push(format!("mean {}", unit.format(mean)));
         }
 
         let count = self
             .count
             .map(|count| pluralize(count.round() as usize, "sample"));
-        let values = if known.is_empty() {
+        let values = if known_stats.is_empty() {
             None
         } else {
-            Some(known.join(", "))
+            Some(known_stats.join(", "))
         };
         let mut parts = vec![count.into_iter().chain(values).join(": ")];
 
-        if let Some(first) = unknown.first() {
+        if let Some(first) = missing_percentiles.first() {
             parts.push(match self.source {
                 Source::Samples | Source::Buckets => {
                     format!("too few samples for {first}, so the tail is a guess")
                 }
-                _ => format!("not in the file: {}", unknown.join(", ")),
+                _ => format!("not in the file: {}", missing_percentiles.join(", ")),
             });
         }
         if self.source == Source::Percentiles
             && self.mean.is_none()
             && let Ok(fitted) = Percentiles::new(self.curve.clone(), None)
         {
-            let least_mean = unit.format(fitted.least_mean());
+            let min_mean = unit.format(fitted.min_mean());
             parts.push(format!(
-                "the mean is a guess: any above {least_mean} is possible"
+                "the mean is a guess: any above {min_mean} is possible"
             ));
         }
         parts.iter().filter(|part| !part.is_empty()).join("; ")
     }
 
-    fn describe_quantile(&self, share: f64, unit: Unit) -> Option<String> {
-        let bucket = self.bucket(share);
-        if let Some(Bucket::Above(bound)) = bucket {
+    fn describe_quantile(&self, q: f64, unit: Unit) -> Option<String> {
+        let bucket = self.bucket(q);
+        if let Some(Bucket::Overflow(bound)) = bucket {
             return Some(format!("above {}", unit.format(bound)));
         }
 
-        let value = unit.format(self.quantile(share)?);
+        let value = unit.format(self.quantile(q)?);
         let Some(Bucket::Between { low, high }) = bucket else {
             return Some(value);
         };
@@ -101,53 +101,53 @@ impl Distribution {
     }
 
     /// TOML that gives this distribution to `key`; `None` if the file says too little.
-    pub(crate) fn assignment(&self, key: &str, unit: Unit) -> Option<String> {
+    pub(crate) fn to_toml(&self, key: &str, unit: Unit) -> Option<String> {
         match self.source {
-            Source::Summary => self.assign_summary(key, unit),
-            Source::Percentiles => self.assign_percentiles(key, unit),
-            Source::Buckets if self.is_above_all_buckets(0.5) => None,
-            Source::Samples | Source::Buckets => Some(self.assign_knots(key, unit)),
+            Source::Summary => self.summary_to_toml(key, unit),
+            Source::Percentiles => self.percentiles_to_toml(key, unit),
+            Source::Buckets if self.is_in_overflow_bucket(0.5) => None,
+            Source::Samples | Source::Buckets => Some(self.knots_to_toml(key, unit)),
         }
     }
 
     /// Of all distributions with a minimum and a mean, the exponential one assumes least.
-    fn assign_summary(&self, key: &str, unit: Unit) -> Option<String> {
-        let least = unit.format(self.least());
-        let rest = self.mean? - self.least();
-        if rest < 1.0 {
-            return Some(format!("{key} = \"{least}\""));
+    fn summary_to_toml(&self, key: &str, unit: Unit) -> Option<String> {
+        let min = unit.format(self.min_value());
+        let mean_excess = self.mean? - self.min_value();
+        if mean_excess < 1.0 {
+            return Some(format!("{key} = \"{min}\""));
         }
 
-        let rest = unit.format(rest);
+        let mean_excess = unit.format(mean_excess);
         Some(format!(
-            "{key}.shifted = {{ by = \"{least}\", rest.exponential.mean = \"{rest}\" }}"
+            "{key}.shifted = {{ by = \"{min}\", rest.exponential.mean = \"{mean_excess}\" }}"
         ))
     }
 
-    fn assign_percentiles(&self, key: &str, unit: Unit) -> Option<String> {
-        if let [only] = self.curve[..] {
-            return (only.share == 0.5).then(|| format!("{key} = \"{}\"", unit.format(only.value)));
+    fn percentiles_to_toml(&self, key: &str, unit: Unit) -> Option<String> {
+        if let [point] = self.curve[..] {
+            return (point.q == 0.5).then(|| format!("{key} = \"{}\"", unit.format(point.value)));
         }
         Percentiles::new(self.curve.clone(), None).ok()?;
 
         let mut entries = Vec::new();
         for point in &self.curve {
-            let name = quoted(&percentile_name(point.share));
+            let name = quoted(&percentile_name(point.q));
             entries.push(format!("{name} = \"{}\"", unit.format(point.value)));
         }
 
-        let mut remark = "";
+        let mut comment = "";
         if let Some(mean) = self.mean {
             if Percentiles::new(self.curve.clone(), Some(mean)).is_ok() {
                 entries.push(format!("mean = \"{}\"", unit.format(mean)));
             } else {
-                remark = "    # without the mean, which does not fit these percentiles";
+                comment = "    # without the mean, which does not fit these percentiles";
             }
         }
-        Some(format!("{key} = {{ {} }}{remark}", entries.join(", ")))
+        Some(format!("{key} = {{ {} }}{comment}", entries.join(", ")))
     }
 
-    fn assign_knots(&self, key: &str, unit: Unit) -> String {
+    fn knots_to_toml(&self, key: &str, unit: Unit) -> String {
         let knots = knots(&self.curve, self.count.unwrap_or(f64::INFINITY));
         let mut values = knots.iter().map(|knot| unit.format(knot.value));
         if let Ok(constant) = values.all_equal_value() {
@@ -159,7 +159,7 @@ impl Distribution {
             text += "   ";
             for knot in line {
                 let value = unit.format(knot.value);
-                text += &format!(" {{ at = {}, value = \"{value}\" }},", knot.share);
+                text += &format!(" {{ at = {}, value = \"{value}\" }},", knot.q);
             }
             text += "\n";
         }

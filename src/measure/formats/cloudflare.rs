@@ -4,13 +4,13 @@ use serde_json::Value;
 
 use edgelag_model::workload::CloudflareLine;
 
-use crate::error::Defect;
-use crate::measured::{Measured, Operation};
+use crate::error::FormatError;
+use crate::measurements::{Measurements, Operation};
 use crate::outcome::{CacheStatus, Outcome};
-use crate::reading::{Format, Input, Reading};
-use crate::request_log::{Recorder, Request, RequestLog};
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::request_log::{LogOrigin, Request, RequestLog};
 use crate::text::number::{MILLISECOND, SECOND, timestamp, unix_seconds};
-use crate::text::{Skip, json};
+use crate::text::{SkipReason, json};
 
 pub(super) const FORMAT: Format = Format {
     name: "Cloudflare log",
@@ -20,8 +20,8 @@ pub(super) const FORMAT: Format = Format {
 
 type Line = CloudflareLine<u32>;
 
-fn read(input: &Input) -> Result<Reading, Defect> {
-    let mut requests = RequestLog::new(Recorder::Edge);
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
+    let mut requests = RequestLog::new(LogOrigin::Edge);
     let mut has_locations = false;
     let lines = json::read_values(input.text, |line: Line| {
         let key = line.cache_key();
@@ -30,23 +30,23 @@ fn read(input: &Input) -> Result<Reading, Defect> {
         Ok(())
     })?;
 
-    let mut measured = Measured::default();
+    let mut measurements = Measurements::default();
     if !has_locations {
-        measured.warn("this log has no locations; add `EdgeColoCode` to its fields");
+        measurements.warn("this log has no locations; add `EdgeColoCode` to its fields");
     }
-    if !requests.has_times() {
-        measured.note("this log has no times; add `EdgeTimeToFirstByteMs` to its fields");
+    if !requests.has_latencies() {
+        measurements.add_note("this log has no times; add `EdgeTimeToFirstByteMs` to its fields");
     }
-    Ok(Reading::new(lines, measured).with_requests(requests))
+    Ok(ParsedFile::new(lines, measurements).with_requests(requests))
 }
 
-fn request<'a>(line: &'a Line, key: Option<&'a str>) -> Result<Request<&'a str>, Skip> {
-    let at = seconds(&line.edge_start_timestamp)?;
+fn request<'a>(line: &'a Line, key: Option<&'a str>) -> Result<Request<&'a str>, SkipReason> {
+    let started_at = seconds(&line.edge_start_timestamp)?;
     let method = line.client_request_method.as_deref();
-    let operation = method.map_or(Operation::Any, Operation::named);
+    let operation = method.map_or(Operation::Any, Operation::from_name);
     let outcome = match line.edge_response_status {
-        Some(status) => outcome_of(status)?,
-        None => Outcome::Answered,
+        Some(status) => parse_outcome(status)?,
+        None => Outcome::Succeeded,
     };
 
     let bytes = line.edge_response_body_bytes.or(line.edge_response_bytes);
@@ -55,20 +55,20 @@ fn request<'a>(line: &'a Line, key: Option<&'a str>) -> Result<Request<&'a str>,
         location_name: line.edge_colo_code.as_deref(),
         key,
         bytes: bytes.map(f64::from),
-        time: nanos_taken(line, at)?,
-        cache: cache.and_then(CacheStatus::named),
-        ..Request::new(at, operation, outcome)
+        latency: latency_nanos(line, started_at)?,
+        cache: cache.and_then(CacheStatus::parse),
+        ..Request::new(started_at, operation, outcome)
     })
 }
 
-fn outcome_of(status: u32) -> Result<Outcome, Skip> {
+fn parse_outcome(status: u32) -> Result<Outcome, SkipReason> {
     match u16::try_from(status) {
         Ok(status) => Ok(Outcome::from_status(status)),
-        Err(_) => Err(Skip::invalid(&status.to_string(), "a status")),
+        Err(_) => Err(SkipReason::invalid(&status.to_string(), "a status")),
     }
 }
 
-fn nanos_taken(line: &Line, start: f64) -> Result<Option<f64>, Skip> {
+fn latency_nanos(line: &Line, start: f64) -> Result<Option<f64>, SkipReason> {
     let millis = line.edge_time_to_first_byte_ms;
     if let Some(millis) = millis.or(line.origin_response_duration_ms) {
         return Ok(Some(f64::from(millis) * MILLISECOND));
@@ -79,7 +79,7 @@ fn nanos_taken(line: &Line, start: f64) -> Result<Option<f64>, Skip> {
 
     let end = seconds(end)?;
     if end < start {
-        return Err(Skip::unreadable("the request ends before it starts"));
+        return Err(SkipReason::unreadable("the request ends before it starts"));
     }
     let is_in_whole_seconds = start.fract() == 0.0 && end.fract() == 0.0;
     if is_in_whole_seconds {
@@ -89,12 +89,12 @@ fn nanos_taken(line: &Line, start: f64) -> Result<Option<f64>, Skip> {
 }
 
 /// Seconds since 1970. A job writes seconds or nanoseconds since then, or dates.
-fn seconds(time: &Value) -> Result<f64, Skip> {
+fn seconds(time: &Value) -> Result<f64, SkipReason> {
     if let Some(text) = time.as_str() {
         return timestamp(text);
     }
     match time.as_u64() {
         Some(number) => unix_seconds(number as f64),
-        None => Err(Skip::invalid(&time.to_string(), "a date")),
+        None => Err(SkipReason::invalid(&time.to_string(), "a date")),
     }
 }

@@ -5,18 +5,18 @@ use serde::Deserialize;
 
 use edgelag_model::workload::{CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION};
 
-use crate::measured::{Measured, Operation, Purpose};
+use crate::measurements::{Measurements, Operation, ReadPurpose};
 use crate::outcome::{CacheStatus, Outcome};
-use crate::reading::{Format, Input, Reading};
-use crate::request_log::{Recorder, Request, RequestLog};
-use crate::text::number::{SECOND, amount, duration, timestamp};
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::request_log::{LogOrigin, Request, RequestLog};
+use crate::text::number::{SECOND, duration, parse_amount, timestamp};
 use crate::text::table::Row;
-use crate::text::{Skip, read_lines, sample_of_lines};
+use crate::text::{SkipReason, read_lines, sample_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "CloudFront log",
     recognizes: |text| {
-        sample_of_lines(text)
+        sample_lines(text)
             .any(|line| line.starts_with(CLOUDFRONT_FIELDS) && line.contains("x-edge-location"))
     },
     read: |input| Ok(read(input)),
@@ -40,8 +40,8 @@ struct Line<'l> {
     time_taken: Option<&'l str>,
 }
 
-fn read(input: &Input) -> Reading {
-    let mut requests = RequestLog::new(Recorder::Edge);
+fn read(input: &Input) -> ParsedFile {
+    let mut requests = RequestLog::new(LogOrigin::Edge);
     let mut columns = StringRecord::new();
     let mut has_queries = false;
 
@@ -58,41 +58,41 @@ fn read(input: &Input) -> Reading {
         let fields: StringRecord = line.split('\t').collect();
         let line: Line = Row::new(&columns, &fields)?.parse()?;
         requests.add(line.request()?);
-        has_queries |= given(line.cs_uri_query).is_some();
+        has_queries |= non_empty(line.cs_uri_query).is_some();
         Ok(())
     });
 
-    let mut measured = Measured::default();
-    if has_queries && input.purpose == Purpose::Calibration {
-        measured.warn(
+    let mut measurements = Measurements::default();
+    if has_queries && input.purpose == ReadPurpose::Calibration {
+        measurements.warn(
             "keys are paths without `cs-uri-query`, as CloudFront caches by default; if the query \
              selects the value, there are more keys",
         );
     }
-    Reading::new(lines, measured).with_requests(requests)
+    ParsedFile::new(lines, measurements).with_requests(requests)
 }
 
 impl<'l> Line<'l> {
-    fn request(&self) -> Result<Request<&'l str>, Skip> {
+    fn request(&self) -> Result<Request<&'l str>, SkipReason> {
         let at = timestamp(&format!("{} {}", self.date, self.time))?;
-        let operation = Operation::named(self.cs_method);
+        let operation = Operation::from_name(self.cs_method);
         let airport = self.x_edge_location.get(..3);
-        let time = given(self.time_taken).map(|seconds| duration(seconds, SECOND));
+        let time = non_empty(self.time_taken).map(|seconds| duration(seconds, SECOND));
 
         Ok(Request {
             location_name: Some(
-                airport.ok_or_else(|| Skip::invalid(self.x_edge_location, "an edge"))?,
+                airport.ok_or_else(|| SkipReason::invalid(self.x_edge_location, "an edge"))?,
             ),
             key: self.cs_uri_stem,
-            bytes: given(self.sc_bytes).map(amount).transpose()?,
-            time: time.transpose()?,
-            cache: self.x_edge_result_type.and_then(CacheStatus::named),
+            bytes: non_empty(self.sc_bytes).map(parse_amount).transpose()?,
+            latency: time.transpose()?,
+            cache: self.x_edge_result_type.and_then(CacheStatus::parse),
             ..Request::new(at, operation, Outcome::from_status(self.sc_status))
         })
     }
 }
 
 /// A hyphen stands for no value.
-fn given(field: Option<&str>) -> Option<&str> {
+fn non_empty(field: Option<&str>) -> Option<&str> {
     field.filter(|&text| text != "-")
 }

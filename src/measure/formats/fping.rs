@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 
-use super::probes::{Probes, note_losses, time_in};
-use crate::aliases::Ends;
+use super::probes::{Probes, parse_round_trip, record_packet_loss};
+use crate::aliases::Endpoints;
 use crate::distribution::Distribution;
-use crate::measured::Measured;
-use crate::reading::{Format, Input, Reading};
-use crate::text::number::{MILLISECOND, amount, duration};
-use crate::text::{Skip, read_lines, sample_of_lines};
+use crate::measurements::Measurements;
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::text::number::{MILLISECOND, duration, parse_amount};
+use crate::text::{SkipReason, read_lines, sample_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "fping",
-    recognizes: |text| sample_of_lines(text).any(|line| Line::parse(line).is_ok()),
+    recognizes: |text| sample_lines(text).any(|line| Line::parse(line).is_ok()),
     read: |input| Ok(read(input)),
 };
 
@@ -41,22 +41,22 @@ struct Summary {
 }
 
 impl<'l> Line<'l> {
-    fn parse(line: &'l str) -> Result<Line<'l>, Skip> {
+    fn parse(line: &'l str) -> Result<Line<'l>, SkipReason> {
         if line.starts_with("ICMP ") {
-            return Err(Skip::Unneeded("network errors"));
+            return Err(SkipReason::Unneeded("network errors"));
         }
         let Some((host, rest)) = line.split_once(" : ") else {
-            return Err(Skip::unreadable("no ` : ` follows a host"));
+            return Err(SkipReason::unreadable("no ` : ` follows a host"));
         };
 
         let content = if let Some(summary) = rest.strip_prefix("xmt/rcv/%loss = ") {
             Content::Summary(Summary::parse(summary)?)
         } else if rest.starts_with("duplicate") {
-            return Err(Skip::Unneeded("duplicate replies"));
+            return Err(SkipReason::Unneeded("duplicate replies"));
         } else if rest.starts_with('[') && rest.contains("timed out") {
             Content::Packet(None)
         } else if rest.starts_with('[') {
-            Content::Packet(Some(time_in(rest)?))
+            Content::Packet(Some(parse_round_trip(rest)?))
         } else {
             let times = rest.split_whitespace().map(|field| match field {
                 "-" => Ok(None),
@@ -68,25 +68,25 @@ impl<'l> Line<'l> {
         // `-D` puts the time before the host.
         let host = host.split_whitespace().next_back();
         Ok(Line {
-            host: host.ok_or_else(|| Skip::unreadable("the host is missing"))?,
+            host: host.ok_or_else(|| SkipReason::unreadable("the host is missing"))?,
             content,
         })
     }
 }
 
 impl Summary {
-    fn parse(text: &str) -> Result<Summary, Skip> {
-        let incomplete = || Skip::unreadable("the summary is incomplete");
+    fn parse(text: &str) -> Result<Summary, SkipReason> {
+        let incomplete = || SkipReason::unreadable("the summary is incomplete");
         let (sent, received) = text.split('/').next_tuple().ok_or_else(incomplete)?;
-        let sent = amount(sent)?;
-        let received = amount(received)?;
+        let sent = parse_amount(sent)?;
+        let received = parse_amount(received)?;
 
         let mut times = None;
         if received > 0.0 {
             let (_, values) = text.split_once("min/avg/max = ").ok_or_else(incomplete)?;
-            let (least, mean, _) = values.split('/').collect_tuple().ok_or_else(incomplete)?;
-            times = Some(Distribution::for_summary(
-                duration(least, MILLISECOND)?,
+            let (min, mean, _) = values.split('/').collect_tuple().ok_or_else(incomplete)?;
+            times = Some(Distribution::from_summary(
+                duration(min, MILLISECOND)?,
                 duration(mean, MILLISECOND)?,
                 Some(received),
             ));
@@ -103,47 +103,47 @@ impl Summary {
 #[derive(Default)]
 struct Host {
     packets: Vec<Option<f64>>,
-    listed: Vec<Option<f64>>,
+    listed_packets: Vec<Option<f64>>,
     summary: Option<Summary>,
 }
 
-fn read(input: &Input) -> Reading {
+fn read(input: &Input) -> ParsedFile {
     let mut hosts: BTreeMap<&str, Host> = BTreeMap::new();
     let lines = read_lines(input.text, |line| {
         let line = Line::parse(line)?;
         let host = hosts.entry(line.host).or_default();
         match line.content {
             Content::Packet(time) => host.packets.push(time),
-            Content::List(times) => host.listed.extend(times),
+            Content::List(times) => host.listed_packets.extend(times),
             Content::Summary(_) if host.summary.is_some() => {
-                return Err(Skip::Unneeded("extra host summaries"));
+                return Err(SkipReason::Unneeded("extra host summaries"));
             }
             Content::Summary(summary) => host.summary = Some(summary),
         }
         Ok(())
     });
 
-    let mut measured = Measured::default();
+    let mut measurements = Measurements::default();
     for (name, host) in hosts {
-        host.add_to(&mut measured, input.path.ends_among_many(name));
+        host.add_to(&mut measurements, input.path.multi_host_endpoints(name));
     }
-    Reading::new(lines, measured)
+    ParsedFile::new(lines, measurements)
 }
 
 impl Host {
-    fn add_to(self, measured: &mut Measured, ends: Ends) {
-        let packets = std::cmp::max_by_key(self.packets, self.listed, Vec::len);
+    fn add_to(self, measurements: &mut Measurements, endpoints: Endpoints) {
+        let packets = std::cmp::max_by_key(self.packets, self.listed_packets, Vec::len);
         match self.summary {
             Some(summary) if packets.is_empty() && summary.times.is_some() => {
-                note_losses(measured, &ends, summary.sent, summary.received);
-                measured.add_round_trips(ends, summary.times);
+                record_packet_loss(measurements, &endpoints, summary.sent, summary.received);
+                measurements.add_round_trips(endpoints, summary.times);
             }
             _ => {
                 let probes = Probes {
                     sent: packets.len(),
                     times: packets.into_iter().flatten().collect(),
                 };
-                probes.add_to(measured, ends);
+                probes.add_to(measurements, endpoints);
             }
         }
     }

@@ -2,11 +2,11 @@
 
 use serde::Deserialize;
 
-use crate::error::Defect;
-use crate::measured::{Measured, Operation};
+use crate::error::FormatError;
+use crate::measurements::{Measurements, Operation};
 use crate::outcome::Outcome;
-use crate::reading::{Format, Input, Reading};
-use crate::request_log::{Recorder, Request, RequestLog};
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::request_log::{LogOrigin, Request, RequestLog};
 use crate::text::number::{SECOND, duration};
 use crate::text::table::Table;
 
@@ -26,27 +26,27 @@ struct Line<'l> {
     status_code: Option<u16>,
 }
 
-fn read(input: &Input) -> Result<Reading, Defect> {
-    let table = Table::new(input.text).ok_or(Defect::Empty)?;
-    let mut requests = RequestLog::new(Recorder::Client).without_traffic();
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
+    let table = Table::new(input.text).ok_or(FormatError::Empty)?;
+    let mut requests = RequestLog::new(LogOrigin::Client).without_traffic();
 
     let lines = table.read_rows(|row| {
         let line: Line = row.parse()?;
-        let at = duration(line.offset, SECOND)? / SECOND;
+        let started_at = duration(line.offset, SECOND)? / SECOND;
         let outcome = line
             .status_code
-            .map_or(Outcome::Answered, Outcome::from_status);
+            .map_or(Outcome::Succeeded, Outcome::from_status);
 
         requests.add(Request {
-            time: Some(duration(line.response_time, SECOND)?),
-            ..Request::new(at, Operation::Any, outcome)
+            latency: Some(duration(line.response_time, SECOND)?),
+            ..Request::new(started_at, Operation::Any, outcome)
         });
         Ok(())
     });
 
-    let mut measured = Measured::default();
-    measured.note(
+    let mut measurements = Measurements::default();
+    measurements.add_note(
         "a fixed number of workers sent the requests, so the rate does not reflect user demand",
     );
-    Ok(Reading::new(lines, measured).with_requests(requests))
+    Ok(ParsedFile::new(lines, measurements).with_requests(requests))
 }

@@ -2,14 +2,14 @@
 
 use serde::Deserialize;
 
-use crate::error::Defect;
-use crate::measured::{Measured, Operation};
+use crate::error::FormatError;
+use crate::measurements::{Measurements, Operation};
 use crate::outcome::Outcome;
-use crate::reading::{Format, Input, Reading};
-use crate::request_log::{Recorder, Request, RequestLog};
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::request_log::{LogOrigin, Request, RequestLog};
 use crate::text::number::{MILLISECOND, is_amount, timestamp};
 use crate::text::table::Table;
-use crate::text::{Skip, json};
+use crate::text::{SkipReason, json};
 
 pub(super) const FORMAT: Format = Format {
     name: "k6",
@@ -65,34 +65,35 @@ struct Tags {
     url: Option<String>,
 }
 
-fn read(input: &Input) -> Result<Reading, Defect> {
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     let mut test = LoadTest {
-        requests: RequestLog::new(Recorder::Client),
-        fastest_connection: None,
+        requests: RequestLog::new(LogOrigin::Client),
+        min_connect_time: None,
     };
     let lines = match Table::new(input.text) {
         Some(table) if !is_json(input.text) => table.read_rows(|row| test.add(&row.parse()?)),
         _ => json::read_values(input.text, |line| test.add_line(line))?,
     };
 
-    let mut measured = Measured {
-        network_time: test.fastest_connection,
-        ..Measured::default()
+    let mut measurements = Measurements {
+        network_time: test.min_connect_time,
+        ..Measurements::default()
     };
-    measured.note("with a fixed number of virtual users, the rate does not reflect user demand");
-    Ok(Reading::new(lines, measured).with_requests(test.requests))
+    measurements
+        .add_note("with a fixed number of virtual users, the rate does not reflect user demand");
+    Ok(ParsedFile::new(lines, measurements).with_requests(test.requests))
 }
 
 struct LoadTest {
     requests: RequestLog,
     /// In nanoseconds. Opening a connection takes one round trip.
-    fastest_connection: Option<f64>,
+    min_connect_time: Option<f64>,
 }
 
 impl LoadTest {
-    fn add_line(&mut self, line: Line) -> Result<(), Skip> {
+    fn add_line(&mut self, line: Line) -> Result<(), SkipReason> {
         let Line::Point { metric, data } = line else {
-            return Err(Skip::Unneeded("metric declarations"));
+            return Err(SkipReason::Unneeded("metric declarations"));
         };
 
         let tags = data.tags.unwrap_or_default();
@@ -107,52 +108,56 @@ impl LoadTest {
         })
     }
 
-    fn add(&mut self, sample: &Sample) -> Result<(), Skip> {
+    fn add(&mut self, sample: &Sample) -> Result<(), SkipReason> {
         match sample.metric_name {
             "http_req_duration" => {
-                let operation = sample.method.map_or(Operation::Any, Operation::named);
+                let operation = sample.method.map_or(Operation::Any, Operation::from_name);
                 self.requests.add(Request {
                     key: sample.url,
-                    time: Some(sample.nanos()?),
+                    latency: Some(sample.nanos()?),
                     ..Request::new(timestamp(sample.timestamp)?, operation, sample.outcome()?)
                 });
             }
             "http_req_connecting" => {
                 // A connection that is used again takes no time.
                 let nanos = sample.nanos()?;
-                if nanos > 0.0 && self.fastest_connection.is_none_or(|least| nanos < least) {
-                    self.fastest_connection = Some(nanos);
+                if nanos > 0.0 && self.min_connect_time.is_none_or(|min| nanos < min) {
+                    self.min_connect_time = Some(nanos);
                 }
             }
-            _ => return Err(Skip::Unneeded("other metrics")),
+            _ => return Err(SkipReason::Unneeded("other metrics")),
         }
         Ok(())
     }
 }
 
 impl Sample<'_> {
-    fn nanos(&self) -> Result<f64, Skip> {
+    fn nanos(&self) -> Result<f64, SkipReason> {
         let nanos = self.metric_value * MILLISECOND;
         if !is_amount(nanos) {
-            return Err(Skip::invalid(&self.metric_value.to_string(), "a time"));
+            return Err(SkipReason::invalid(
+                &self.metric_value.to_string(),
+                "a time",
+            ));
         }
         Ok(nanos)
     }
 
-    fn outcome(&self) -> Result<Outcome, Skip> {
-        let by_status = match self.status {
-            None => Outcome::Answered,
-            Some(text) => {
-                Outcome::from_status(text.parse().map_err(|_| Skip::invalid(text, "a status"))?)
-            }
+    fn outcome(&self) -> Result<Outcome, SkipReason> {
+        let status_outcome = match self.status {
+            None => Outcome::Succeeded,
+            Some(text) => Outcome::from_status(
+                text.parse()
+                    .map_err(|_| SkipReason::invalid(text, "a status"))?,
+            ),
         };
 
         match self.expected_response {
-            None => Ok(by_status),
-            Some("true") => Ok(Outcome::Answered),
-            Some("false") if by_status == Outcome::ClientError => Ok(by_status),
+            None => Ok(status_outcome),
+            Some("true") => Ok(Outcome::Succeeded),
+            Some("false") if status_outcome == Outcome::ClientError => Ok(status_outcome),
             Some("false") => Ok(Outcome::Failed),
-            Some(other) => Err(Skip::invalid(other, "true or false")),
+            Some(other) => Err(SkipReason::invalid(other, "true or false")),
         }
     }
 }

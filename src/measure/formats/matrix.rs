@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 
 use edgelag_model::network::parse_measured_pairs;
 
-use crate::aliases::Ends;
+use crate::aliases::Endpoints;
 use crate::distribution::Distribution;
-use crate::error::Defect;
-use crate::measured::Measured;
-use crate::reading::{Format, Input, Reading};
+use crate::error::FormatError;
+use crate::measurements::Measurements;
+use crate::parsed_file::{Format, Input, ParsedFile};
 use crate::text::table::{Table, words};
-use crate::text::{LineCount, Skip, read_lines};
+use crate::text::{LineCount, SkipReason, read_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "RTT matrix",
@@ -20,7 +20,7 @@ pub(super) const FORMAT: Format = Format {
 };
 
 fn recognizes(text: &str) -> bool {
-    const OF_REQUESTS: [&str; 12] = [
+    const REQUEST_KEYWORDS: [&str; 12] = [
         "operation",
         "op",
         "method",
@@ -42,7 +42,7 @@ fn recognizes(text: &str) -> bool {
     if has_origins && table.has_word(&["to", "target", "destination", "dst", "dest"]) {
         return true;
     }
-    if table.has_word(&OF_REQUESTS) {
+    if table.has_word(&REQUEST_KEYWORDS) {
         return false;
     }
 
@@ -64,32 +64,32 @@ fn recognizes(text: &str) -> bool {
     is_matrix
 }
 
-fn read(input: &Input) -> Result<Reading, Defect> {
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     let pairs = parse_measured_pairs(input.text.as_bytes())
-        .map_err(|error| Defect::Invalid(error.to_string()))?;
+        .map_err(|error| FormatError::Invalid(error.to_string()))?;
 
-    let mut measured = Measured::default();
+    let mut measurements = Measurements::default();
     for pair in pairs {
-        let times = Distribution::for_percentiles(pair.percentiles, None, None);
-        let ends = Ends {
+        let times = Distribution::from_percentiles(pair.percentiles, None, None);
+        let endpoints = Endpoints {
             from: pair.from,
             to: pair.to,
         };
-        measured.add_round_trips(ends, times);
+        measurements.add_round_trips(endpoints, times);
     }
 
     let header = input.text.lines().next().unwrap_or_default().to_lowercase();
     if ["owd", "one way", "one-way"]
         .iter()
-        .any(|mark| header.contains(mark))
+        .any(|marker| header.contains(marker))
     {
-        measured.note("the file has one-way times; they are doubled");
+        measurements.add_note("the file has one-way times; they are doubled");
     }
     let has_unit = matches!(words(&header).next_back(), Some("us" | "µs" | "s"));
     if !has_unit && !input.text.contains("ms") {
-        measured.note("the file has no unit; edgelag assumes round trips in ms");
+        measurements.add_note("the file has no unit; edgelag assumes round trips in ms");
     }
-    Ok(Reading::new(count_lines(input.text), measured))
+    Ok(ParsedFile::new(count_lines(input.text), measurements))
 }
 
 /// The parser takes any line of a single field for a row without values. Only a triangle has such
@@ -106,6 +106,6 @@ fn count_lines(text: &str) -> LineCount {
         if is_in_quotes || line.contains([',', ';', '\t']) || columns.contains(name.as_str()) {
             return Ok(());
         }
-        Err(Skip::unreadable("the row has a single field"))
+        Err(SkipReason::unreadable("the row has a single field"))
     })
 }

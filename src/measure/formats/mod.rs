@@ -20,8 +20,8 @@ mod redis_benchmark;
 mod wrk;
 mod ycsb;
 
-use crate::error::Defect;
-use crate::reading::Format;
+use crate::error::FormatError;
+use crate::parsed_file::Format;
 
 /// A format with few features of its own stands after the others.
 const FORMATS: &[Format] = &[
@@ -49,13 +49,13 @@ const FORMATS: &[Format] = &[
 ];
 
 /// The format that the content of a file shows.
-pub(crate) fn recognize(text: &str) -> Result<&'static Format, Defect> {
+pub(crate) fn recognize(text: &str) -> Result<&'static Format, FormatError> {
     if text.trim().is_empty() {
-        return Err(Defect::Empty);
+        return Err(FormatError::Empty);
     }
 
-    let found = FORMATS.iter().find(|format| (format.recognizes)(text));
-    found.ok_or_else(|| Defect::UnknownFormat {
+    let format = FORMATS.iter().find(|format| (format.recognizes)(text));
+    format.ok_or_else(|| FormatError::UnknownFormat {
         known: FORMATS.iter().map(|format| format.name).collect(),
     })
 }

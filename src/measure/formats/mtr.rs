@@ -3,16 +3,16 @@
 use serde::Deserialize;
 
 use crate::distribution::Distribution;
-use crate::error::Defect;
-use crate::measured::Measured;
-use crate::reading::{Format, Input, Reading};
-use crate::text::number::{MILLISECOND, amount, is_amount};
-use crate::text::{LineCount, Skip, json, read_lines, sample_of_lines};
+use crate::error::FormatError;
+use crate::measurements::Measurements;
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::text::number::{MILLISECOND, is_amount, parse_amount};
+use crate::text::{LineCount, SkipReason, json, read_lines, sample_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "mtr",
     recognizes: |text| {
-        json::has_key(text, "mtr") || sample_of_lines(text).any(|line| line.starts_with(HEADER))
+        json::has_key(text, "mtr") || sample_lines(text).any(|line| line.starts_with(HEADER))
     },
     read,
 };
@@ -47,12 +47,14 @@ struct Hub {
     least: f64,
 }
 
-fn read(input: &Input) -> Result<Reading, Defect> {
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     let mut destinations = Vec::new();
     let lines = if json::has_key(input.text, "mtr") {
         json::read_values(input.text, |document: Document| {
             let Report { mtr, mut hubs } = document.report;
-            let last = hubs.pop().ok_or(Skip::unreadable("a report has no hops"))?;
+            let last = hubs
+                .pop()
+                .ok_or(SkipReason::unreadable("a report has no hops"))?;
             let host = mtr.dst;
             destinations.push(Hub { host, ..last });
             Ok(())
@@ -61,69 +63,71 @@ fn read(input: &Input) -> Result<Reading, Defect> {
         read_text(input.text, &mut destinations)
     };
 
-    let mut measured = Measured::default();
-    measured.note("only the last hop counts; the others respond more slowly or not at all");
-    for hub in destinations {
-        let least = hub.least * MILLISECOND;
-        let mean = hub.mean * MILLISECOND;
-        if mean == 0.0 || ![least, mean, hub.sent].into_iter().all(is_amount) {
-            measured.warn("the destination did not respond");
+    let mut measurements = Measurements::default();
+    measurements.add_note("only the last hop counts; the others respond more slowly or not at all");
+    for hop in destinations {
+        let min = hop.least * MILLISECOND;
+        let mean = hop.mean * MILLISECOND;
+        if mean == 0.0 || ![min, mean, hop.sent].into_iter().all(is_amount) {
+            measurements.warn("the destination did not respond");
             continue;
         }
-        let times = Distribution::for_summary(least, mean, Some(hub.sent));
-        measured.add_round_trips(input.path.ends(&hub.host), Some(times));
+        let times = Distribution::from_summary(min, mean, Some(hop.sent));
+        measurements.add_round_trips(input.path.endpoints(&hop.host), Some(times));
     }
-    Ok(Reading::new(lines, measured))
+    Ok(ParsedFile::new(lines, measurements))
 }
 
 /// Adds the last hub of each report to `destinations`.
 fn read_text(text: &str, destinations: &mut Vec<Hub>) -> LineCount {
     let mut columns: Vec<&str> = Vec::new();
-    let mut last_hub = None;
+    let mut last_hop = None;
 
     let lines = read_lines(text, |line| {
         let fields: Vec<&str> = line.split_whitespace().collect();
         if line.starts_with(HEADER) {
-            destinations.extend(last_hub.take());
+            destinations.extend(last_hop.take());
             columns = fields;
             return Ok(());
         }
         if line.starts_with("Start:") {
             return Ok(());
         }
-        let is_hub =
+        let is_hop =
             line.trim_start().starts_with(|c: char| c.is_ascii_digit()) && fields.len() >= 3;
-        if !is_hub && columns.is_empty() {
-            return Err(Skip::Unneeded("text before the report"));
+        if !is_hop && columns.is_empty() {
+            return Err(SkipReason::Unneeded("text before the report"));
         }
-        if !is_hub && line.starts_with(' ') {
-            return Err(Skip::Unneeded("extra hop addresses"));
+        if !is_hop && line.starts_with(' ') {
+            return Err(SkipReason::Unneeded("extra hop addresses"));
         }
 
         // If the last hub is damaged, the one before it must not pass for the destination.
-        last_hub = None;
-        if !is_hub {
-            return Err(Skip::unreadable("the hop number is missing"));
+        last_hop = None;
+        if !is_hop {
+            return Err(SkipReason::unreadable("the hop number is missing"));
         }
-        last_hub = Some(parse_hub(&columns, &fields)?);
+        last_hop = Some(parse_hop(&columns, &fields)?);
         Ok(())
     });
 
-    destinations.extend(last_hub);
+    destinations.extend(last_hop);
     lines
 }
 
 /// `4.|-- 10.20.2.1  0.0%  60  86.3  83.3  82.6`. Options add words to the host, so the numbers
 /// are counted from the end.
-fn parse_hub(columns: &[&str], fields: &[&str]) -> Result<Hub, Skip> {
+fn parse_hop(columns: &[&str], fields: &[&str]) -> Result<Hub, SkipReason> {
     if fields.len() < columns.len() {
-        return Err(Skip::unreadable("the hop has too few fields"));
+        return Err(SkipReason::unreadable("the hop has too few fields"));
     }
     let number = |name: &str| {
         let mut pairs = columns.iter().rev().zip(fields.iter().rev());
         match pairs.find(|(column, _)| **column == name) {
-            Some((_, field)) => amount(field),
-            None => Err(Skip::unreadable(format!("the column `{name}` is missing"))),
+            Some((_, field)) => parse_amount(field),
+            None => Err(SkipReason::unreadable(format!(
+                "the column `{name}` is missing"
+            ))),
         }
     };
 

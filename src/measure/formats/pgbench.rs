@@ -4,14 +4,14 @@
 use itertools::Itertools;
 
 use crate::distribution::Distribution;
-use crate::measured::{Group, Measured, Operation, TimeKind, Traffic};
+use crate::measurements::{Measurements, Operation, RequestGroup, TimeKind, Traffic};
 use crate::outcome::Outcome;
-use crate::reading::{Format, Input, Reading};
-use crate::request_log::{Recorder, Request, RequestLog};
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::request_log::{LogOrigin, Request, RequestLog};
 use crate::text::number::{
-    MICROSECOND, amount, mean_far_from_median, median, rounded, unix_seconds,
+    MICROSECOND, mean_far_from_median, median, parse_amount, rounded, unix_seconds,
 };
-use crate::text::{Skip, read_lines, sample_of_lines};
+use crate::text::{SkipReason, read_lines, sample_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "pgbench log",
@@ -27,14 +27,14 @@ pub(super) const FORMAT: Format = Format {
 /// The options of pgbench decide which fields a log has.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Layout {
-    fields: usize,
+    field_count: usize,
     is_aggregated: bool,
 }
 
 impl Layout {
     /// That of most of the first lines.
     fn from_text(text: &str) -> Option<Layout> {
-        let layouts = sample_of_lines(text).filter_map(Layout::from_line).sorted();
+        let layouts = sample_lines(text).filter_map(Layout::from_line).sorted();
         let (_, most_frequent) = layouts.dedup_with_count().max()?;
         Some(most_frequent)
     }
@@ -47,7 +47,7 @@ impl Layout {
         let numbers: Vec<u64> = line.split_whitespace().map(str::parse).try_collect().ok()?;
         if numbers.len() >= MIN_FIELDS {
             Some(Layout {
-                fields: numbers.len(),
+                field_count: numbers.len(),
                 is_aggregated: numbers[0] >= MIN_TIMESTAMP,
             })
         } else {
@@ -59,30 +59,30 @@ impl Layout {
 fn split(line: &str, layout: Option<Layout>) -> Vec<&str> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     match layout {
-        Some(layout) if layout.fields == fields.len() => fields,
+        Some(layout) if layout.field_count == fields.len() => fields,
         _ => Vec::new(),
     }
 }
 
-fn other_layout() -> Skip {
-    Skip::unreadable("the field count differs from most lines")
+fn layout_mismatch() -> SkipReason {
+    SkipReason::unreadable("the field count differs from most lines")
 }
 
-fn read_transactions(input: &Input, layout: Option<Layout>) -> Reading {
-    let mut requests = RequestLog::new(Recorder::Server);
+fn read_transactions(input: &Input, layout: Option<Layout>) -> ParsedFile {
+    let mut requests = RequestLog::new(LogOrigin::Server);
     let lines = read_lines(input.text, |line| {
         requests.add(parse_transaction(&split(line, layout))?);
         Ok(())
     });
 
-    let mut measured = Measured::default();
-    measured.note(
+    let mut measurements = Measurements::default();
+    measurements.add_note(
         "script 0 counts as reads, the others as writes; times exclude `--rate` schedule lag",
     );
-    Reading::new(lines, measured).with_requests(requests)
+    ParsedFile::new(lines, measurements).with_requests(requests)
 }
 
-fn parse_transaction<'l>(fields: &[&'l str]) -> Result<Request<&'l str>, Skip> {
+fn parse_transaction<'l>(fields: &[&'l str]) -> Result<Request<&'l str>, SkipReason> {
     let &[
         _client,
         _number,
@@ -93,11 +93,11 @@ fn parse_transaction<'l>(fields: &[&'l str]) -> Result<Request<&'l str>, Skip> {
         ref rest @ ..,
     ] = fields
     else {
-        return Err(other_layout());
+        return Err(layout_mismatch());
     };
 
-    let at = unix_seconds(amount(seconds)? + amount(micros)? / 1e6)?;
-    let operation = if amount(script)? == 0.0 {
+    let at = unix_seconds(parse_amount(seconds)? + parse_amount(micros)? / 1e6)?;
+    let operation = if parse_amount(script)? == 0.0 {
         Operation::Read
     } else {
         Operation::Write
@@ -107,10 +107,10 @@ fn parse_transaction<'l>(fields: &[&'l str]) -> Result<Request<&'l str>, Skip> {
     }
 
     // With `--rate`, a time starts when the transaction was due, and the next field is its delay.
-    let delay = rest.first().map_or(Ok(0.0), |delay| amount(delay))?;
+    let lag = rest.first().map_or(Ok(0.0), |lag| parse_amount(lag))?;
     Ok(Request {
-        time: Some((amount(time)? - delay).max(0.0) * MICROSECOND),
-        ..Request::new(at, operation, Outcome::Answered)
+        latency: Some((parse_amount(time)? - lag).max(0.0) * MICROSECOND),
+        ..Request::new(at, operation, Outcome::Succeeded)
     })
 }
 
@@ -121,84 +121,82 @@ struct Interval {
     transactions: f64,
     /// The sum of all times without their delays, in nanoseconds.
     sum: f64,
-    least: f64,
+    min: f64,
 }
 
 impl Interval {
-    fn parse(fields: &[&str]) -> Result<Interval, Skip> {
-        let &[
-            start,
-            transactions,
-            sum,
-            _squares,
-            least,
-            _greatest,
-            ref rest @ ..,
-        ] = fields
-        else {
-            return Err(other_layout());
+    fn parse(fields: &[&str]) -> Result<Interval, SkipReason> {
+        let &[start, transactions, sum, _squares, min, _max, ref rest @ ..] = fields else {
+            return Err(layout_mismatch());
         };
-        let delays = match rest {
-            [sum, _squares, _least, _greatest, ..] => amount(sum)?,
+        let total_lag = match rest {
+            [sum, _squares, _min, _max, ..] => parse_amount(sum)?,
             _ => 0.0,
         };
 
         Ok(Interval {
-            start: amount(start)?,
-            transactions: amount(transactions)?,
-            sum: (amount(sum)? - delays).max(0.0) * MICROSECOND,
-            least: amount(least)? * MICROSECOND,
+            start: parse_amount(start)?,
+            transactions: parse_amount(transactions)?,
+            sum: (parse_amount(sum)? - total_lag).max(0.0) * MICROSECOND,
+            min: parse_amount(min)? * MICROSECOND,
         })
     }
 }
 
-fn read_intervals(input: &Input, layout: Layout) -> Reading {
+fn read_intervals(input: &Input, layout: Layout) -> ParsedFile {
     let mut intervals = Vec::new();
     let lines = read_lines(input.text, |line| {
         intervals.push(Interval::parse(&split(line, Some(layout)))?);
         Ok(())
     });
 
-    let mut measured = Measured::default();
-    measured.note("an aggregated log has only sums: the latency distribution is a guess");
+    let mut measurements = Measurements::default();
+    measurements.add_note("an aggregated log has only sums: the latency distribution is a guess");
 
-    let count: f64 = intervals.iter().map(|one| one.transactions).sum();
+    let count: f64 = intervals.iter().map(|interval| interval.transactions).sum();
     if count > 0.0 {
-        let sum: f64 = intervals.iter().map(|one| one.sum).sum();
-        let busy = intervals.iter().filter(|one| one.transactions > 0.0);
-        let least = busy.map(|one| one.least).fold(f64::INFINITY, f64::min);
+        let sum: f64 = intervals.iter().map(|interval| interval.sum).sum();
+        let active_intervals = intervals
+            .iter()
+            .filter(|interval| interval.transactions > 0.0);
+        let min = active_intervals
+            .map(|interval| interval.min)
+            .fold(f64::INFINITY, f64::min);
 
-        let times = Distribution::for_summary(least, sum / count, Some(count));
-        let all = Group::anywhere(Operation::Any);
-        measured.add_times(TimeKind::Service, all, Some(times));
-        add_traffic(&intervals, count, &mut measured);
+        let times = Distribution::from_summary(min, sum / count, Some(count));
+        let group = RequestGroup::without_location(Operation::Any);
+        measurements.add_latencies(TimeKind::Service, group, Some(times));
+        add_traffic(&intervals, count, &mut measurements);
     }
-    Reading::new(lines, measured)
+    ParsedFile::new(lines, measurements)
 }
 
-fn add_traffic(intervals: &[Interval], count: f64, measured: &mut Measured) {
+fn add_traffic(intervals: &[Interval], count: f64, measurements: &mut Measurements) {
     // The logs of several threads have the same intervals.
     let starts = intervals
         .iter()
-        .map(|one| one.start)
+        .map(|interval| interval.start)
         .sorted_by(f64::total_cmp);
     let starts: Vec<f64> = starts.dedup().collect();
     let steps = starts.iter().tuple_windows().map(|(a, b)| b - a);
     let Some(length) = median(steps.collect()) else {
-        measured.note("a single interval does not show its length, so there is no rate");
+        measurements.add_note("a single interval does not show its length, so there is no rate");
         return;
     };
 
-    let mut traffic = Traffic::during(length * starts.len() as f64);
-    traffic.add(Group::anywhere(Operation::Any), count);
-    measured.traffic = Some(traffic);
+    let mut traffic = Traffic::for_period(length * starts.len() as f64);
+    traffic.add(RequestGroup::without_location(Operation::Any), count);
+    measurements.traffic = Some(traffic);
 
-    let counts: Vec<f64> = intervals.iter().map(|one| one.transactions).collect();
-    if let Some(unevenness) = mean_far_from_median(&counts) {
-        measured.warn(format!(
+    let counts: Vec<f64> = intervals
+        .iter()
+        .map(|interval| interval.transactions)
+        .collect();
+    if let Some(skew) = mean_far_from_median(&counts) {
+        measurements.warn(format!(
             "the traffic is uneven: an interval has {} transactions on average, but the median is {}",
-            rounded(unevenness.mean),
-            rounded(unevenness.median)
+            rounded(skew.mean),
+            rounded(skew.median)
         ));
     }
 }

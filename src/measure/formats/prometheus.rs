@@ -10,11 +10,11 @@ use serde::de::IgnoredAny;
 use edgelag_base::words::pluralize;
 
 use crate::distribution::Frequency;
-use crate::error::Defect;
+use crate::error::FormatError;
 use crate::histograms::{Histogram, Histograms};
-use crate::measured::{Group, Measured, Operation, Purpose};
+use crate::measurements::{Measurements, Operation, ReadPurpose, RequestGroup};
 use crate::outcome::{CacheStatus, Outcome};
-use crate::reading::{Format, Input, Reading};
+use crate::parsed_file::{Format, Input, ParsedFile};
 use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
 use crate::text::{LineCount, excerpt, json};
 
@@ -100,7 +100,7 @@ impl Labels {
     const BOUND: &str = "le";
 
     /// The value of the first of these labels that is present.
-    fn any_of(&self, names: &[&str]) -> Option<&str> {
+    fn get_any(&self, names: &[&str]) -> Option<&str> {
         names
             .iter()
             .find_map(|name| Some(self.0.get(*name)?.as_str()))
@@ -108,15 +108,15 @@ impl Labels {
 
     /// The name of the histogram; `None` if a function of the query has removed it.
     fn family(&self) -> Option<&str> {
-        let name = self.any_of(&[Labels::NAME])?;
+        let name = self.get_any(&[Labels::NAME])?;
         let stem = ["_bucket", "_sum", "_count"]
             .iter()
-            .find_map(|end| name.strip_suffix(end));
+            .find_map(|suffix| name.strip_suffix(suffix));
         Some(stem.unwrap_or(name))
     }
 
     /// The labels that all series of one histogram share.
-    fn of_histogram(&self) -> Labels {
+    fn histogram_key(&self) -> Labels {
         let mut labels = self.clone();
         labels.0.remove(Labels::NAME);
         labels.0.remove(Labels::BOUND);
@@ -128,18 +128,22 @@ impl Labels {
         self.0
             .iter()
             .filter(|(name, _)| name.contains("cache"))
-            .find_map(|(_, value)| CacheStatus::named(value))
+            .find_map(|(_, value)| CacheStatus::parse(value))
     }
 
     fn histogram(&self, buckets: Vec<Frequency>, sum: Option<f64>) -> Histogram {
-        let location_name = self.any_of(&["pop", "region", "location", "zone", "datacenter", "dc"]);
-        let word = self.any_of(&["method", "http_request_method", "operation", "op", "verb"]);
-        let status = self.any_of(&["code", "status", "status_code", "http_response_status_code"]);
+        let location_name =
+            self.get_any(&["pop", "region", "location", "zone", "datacenter", "dc"]);
+        let method = self.get_any(&["method", "http_request_method", "operation", "op", "verb"]);
+        let status = self.get_any(&["code", "status", "status_code", "http_response_status_code"]);
         // Some exporters only keep the class: `5xx`.
         let status = status.and_then(|text| text.replace('x', "0").parse().ok());
 
         Histogram {
-            group: Group::new(location_name, word.map_or(Operation::Any, Operation::named)),
+            group: RequestGroup::new(
+                location_name,
+                method.map_or(Operation::Any, Operation::from_name),
+            ),
             outcome: status
                 .filter(|&status| status >= 100)
                 .map(Outcome::from_status),
@@ -155,13 +159,13 @@ impl Series {
         if let Some((_, histogram)) = &self.histogram {
             return Role::Native(histogram);
         }
-        if let Some(bound) = self.metric.any_of(&[Labels::BOUND]) {
+        if let Some(bound) = self.metric.get_any(&[Labels::BOUND]) {
             return match bound.parse() {
                 Ok(bound) if is_amount(bound) || bound == f64::INFINITY => Role::Bucket(bound),
                 _ => Role::Other,
             };
         }
-        match self.metric.any_of(&[Labels::NAME]) {
+        match self.metric.get_any(&[Labels::NAME]) {
             Some(name) if name.ends_with("_sum") => Role::Sum,
             Some(name) if name.ends_with("_count") => Role::Count,
             _ => Role::Other,
@@ -170,15 +174,15 @@ impl Series {
 
     /// The samples that have a number. NaN means that there was no data.
     fn samples(&self) -> impl Iterator<Item = &Sample> + Clone {
-        let all = self.value.iter().chain(&self.values);
-        all.filter(|sample| is_amount(sample.value.0))
+        let samples = self.value.iter().chain(&self.values);
+        samples.filter(|sample| is_amount(sample.value.0))
     }
 
     /// The numbers of requests in this series.
     fn counts(&self) -> Vec<f64> {
         match self.role() {
             Role::Bucket(_) => self.samples().map(|sample| sample.value.0).collect(),
-            Role::Native(native) => native.buckets.iter().map(|one| one.count.0).collect(),
+            Role::Native(native) => native.buckets.iter().map(|bucket| bucket.count.0).collect(),
             Role::Sum | Role::Count | Role::Other => Vec::new(),
         }
     }
@@ -195,7 +199,7 @@ impl Series {
     /// A decrease of a counter is a restart from 0, as in Prometheus's own `increase`.
     fn increase(&self) -> f64 {
         let increases = self.steps().map(|step| {
-            if step.falls() {
+            if step.is_decrease() {
                 step.after
             } else {
                 step.after - step.before
@@ -204,8 +208,8 @@ impl Series {
         increases.sum()
     }
 
-    fn restarts(&self) -> usize {
-        self.steps().filter(Step::falls).count()
+    fn reset_count(&self) -> usize {
+        self.steps().filter(Step::is_decrease).count()
     }
 }
 
@@ -218,7 +222,7 @@ struct Step {
 }
 
 impl Step {
-    fn falls(&self) -> bool {
+    fn is_decrease(&self) -> bool {
         self.after < self.before
     }
 }
@@ -226,145 +230,149 @@ impl Step {
 /// Sums of counters, as from `sum by (le)`. If one of the counters restarts, a sum falls, but not
 /// to
 /// 0. So that step shows nothing, and is left out of all series.
-struct Sums {
+struct CounterSums {
     /// The bits of the times at which those steps end.
-    restarts: BTreeSet<u64>,
+    resets: BTreeSet<u64>,
     /// The length of the other steps.
     seconds: f64,
 }
 
-impl Sums {
+impl CounterSums {
     /// `None` unless the series nearly always rise, which neither rates nor increases do.
-    fn new(all: &[&Series], times: &[f64]) -> Option<Sums> {
-        const MIN_RISES_PER_RESTART: usize = 4;
+    fn detect(all_series: &[&Series], times: &[f64]) -> Option<CounterSums> {
+        const MIN_RISES_PER_RESET: usize = 4;
 
-        let mut restarts = BTreeSet::new();
+        let mut resets = BTreeSet::new();
         let mut rises = BTreeSet::new();
-        for step in all.iter().flat_map(|series| series.steps()) {
-            if step.falls() {
-                restarts.insert(step.end.to_bits());
+        for step in all_series.iter().flat_map(|series| series.steps()) {
+            if step.is_decrease() {
+                resets.insert(step.end.to_bits());
             } else if step.after > step.before {
                 rises.insert(step.end.to_bits());
             }
         }
-        let rises = rises.difference(&restarts).count();
-        if times.len() <= 2 || rises == 0 || rises < MIN_RISES_PER_RESTART * restarts.len() {
+        let rises = rises.difference(&resets).count();
+        if times.len() <= 2 || rises == 0 || rises < MIN_RISES_PER_RESET * resets.len() {
             return None;
         }
 
         let mut seconds = 0.0;
         for (start, end) in times.iter().tuple_windows() {
-            if !restarts.contains(&end.to_bits()) {
+            if !resets.contains(&end.to_bits()) {
                 seconds += end - start;
             }
         }
-        Some(Sums { restarts, seconds })
+        Some(CounterSums { resets, seconds })
     }
 
     fn increase(&self, series: &Series) -> f64 {
         let steps = series.steps();
-        let steps = steps.filter(|step| !self.restarts.contains(&step.end.to_bits()));
+        let steps = steps.filter(|step| !self.resets.contains(&step.end.to_bits()));
         steps.map(|step| step.after - step.before).sum()
     }
 }
 
 /// What the values of a response are. The query is not in the file.
-enum Query {
+enum QueryKind {
     /// Counters since the start of the server, at one instant.
     Totals,
     /// Counters at many instants.
     Counters { seconds: f64 },
     /// Sums of counters at many instants.
-    Sums(Sums),
+    Sums(CounterSums),
     /// `rate(…[5m])`, at this many instants.
     Rates { instants: usize },
     /// `increase(…[1h])`, at this many instants.
     Increases { instants: usize },
 }
 
-impl Query {
+impl QueryKind {
     const RATE_WINDOW: f64 = 300.0;
     const INCREASE_WINDOW: f64 = 3600.0;
 
-    fn guess(family: Option<&str>, all: &[&Series]) -> Query {
+    fn guess(family: Option<&str>, all_series: &[&Series]) -> QueryKind {
         /// Values count as rates if all are below this, and some are not whole numbers.
         const MAX_RATE: f64 = 1000.0;
 
-        let samples = all.iter().flat_map(|series| series.samples());
+        let samples = all_series.iter().flat_map(|series| series.samples());
         let times = samples.map(|sample| sample.at).sorted_by(f64::total_cmp);
         let times: Vec<f64> = times.dedup().collect();
 
         // A function removes the name, but so does `sum by (le)` of counters.
-        let counts: Vec<f64> = all.iter().flat_map(|series| series.counts()).collect();
-        let are_whole = counts.iter().all(|count| count.fract() == 0.0);
+        let counts: Vec<f64> = all_series
+            .iter()
+            .flat_map(|series| series.counts())
+            .collect();
+        let all_integers = counts.iter().all(|count| count.fract() == 0.0);
         if family.is_none()
-            && are_whole
-            && let Some(sums) = Sums::new(all, &times)
+            && all_integers
+            && let Some(sums) = CounterSums::detect(all_series, &times)
         {
-            return Query::Sums(sums);
+            return QueryKind::Sums(sums);
         }
 
         let instants = times.len().max(1);
         match times[..] {
-            [first, .., last] if family.is_some() => Query::Counters {
+            [first, .., last] if family.is_some() => QueryKind::Counters {
                 seconds: last - first,
             },
-            _ if family.is_some() => Query::Totals,
-            _ if !are_whole && counts.iter().all(|&count| count < MAX_RATE) => {
-                Query::Rates { instants }
+            _ if family.is_some() => QueryKind::Totals,
+            _ if !all_integers && counts.iter().all(|&count| count < MAX_RATE) => {
+                QueryKind::Rates { instants }
             }
-            _ => Query::Increases { instants },
+            _ => QueryKind::Increases { instants },
         }
     }
 
     /// How long the counted requests took to arrive.
     fn seconds(&self) -> Option<f64> {
         match self {
-            Query::Totals => None,
-            Query::Counters { seconds } => Some(*seconds),
-            Query::Sums(sums) => Some(sums.seconds),
-            Query::Rates { .. } => Some(Query::RATE_WINDOW),
-            Query::Increases { .. } => Some(Query::INCREASE_WINDOW),
+            QueryKind::Totals => None,
+            QueryKind::Counters { seconds } => Some(*seconds),
+            QueryKind::Sums(sums) => Some(sums.seconds),
+            QueryKind::Rates { .. } => Some(QueryKind::RATE_WINDOW),
+            QueryKind::Increases { .. } => Some(QueryKind::INCREASE_WINDOW),
         }
     }
 
     /// What a series has counted in that time.
-    fn amount(&self, series: &Series) -> f64 {
+    fn total(&self, series: &Series) -> f64 {
         let sum: f64 = series.samples().map(|sample| sample.value.0).sum();
         match self {
-            Query::Totals => sum,
-            Query::Counters { .. } => series.increase(),
-            Query::Sums(sums) => sums.increase(series),
-            Query::Rates { instants } => sum / *instants as f64 * Query::RATE_WINDOW,
-            Query::Increases { instants } => sum / *instants as f64,
+            QueryKind::Totals => sum,
+            QueryKind::Counters { .. } => series.increase(),
+            QueryKind::Sums(sums) => sums.increase(series),
+            QueryKind::Rates { instants } => sum / *instants as f64 * QueryKind::RATE_WINDOW,
+            QueryKind::Increases { instants } => sum / *instants as f64,
         }
     }
 
-    fn explain(&self, all: &[&Series], measured: &mut Measured) {
+    fn explain(&self, all_series: &[&Series], measurements: &mut Measurements) {
         match self {
-            Query::Totals => measured.note(
+            QueryKind::Totals => measurements.add_note(
                 "counters at one instant have no duration, so there is no rate; query \
                  increase(…[1h])",
             ),
-            Query::Rates { .. } => {
-                measured.warn("these seem to be rates; edgelag assumes rate(…[5m])");
+            QueryKind::Rates { .. } => {
+                measurements.warn("these seem to be rates; edgelag assumes rate(…[5m])");
             }
-            Query::Increases { .. } => {
-                measured.warn("rates assume increase(…[1h]); the file does not specify the window");
+            QueryKind::Increases { .. } => {
+                measurements
+                    .warn("rates assume increase(…[1h]); the file does not specify the window");
             }
-            Query::Sums(sums) => {
-                measured.warn("these seem to be sums of counters, not rates or increases");
-                if !sums.restarts.is_empty() {
-                    measured.warn(format!(
+            QueryKind::Sums(sums) => {
+                measurements.warn("these seem to be sums of counters, not rates or increases");
+                if !sums.resets.is_empty() {
+                    measurements.warn(format!(
                         "the sums show {}; the step to each is excluded",
-                        pluralize(sums.restarts.len(), "restart")
+                        pluralize(sums.resets.len(), "restart")
                     ));
                 }
             }
-            Query::Counters { .. } => {
-                let restarts = all.iter().map(|series| series.restarts()).max();
+            QueryKind::Counters { .. } => {
+                let restarts = all_series.iter().map(|series| series.reset_count()).max();
                 if let Some(restarts @ 1..) = restarts {
-                    measured.warn(format!(
+                    measurements.warn(format!(
                         "the counters show {}; requests between the last sample and a restart are \
                          missing",
                         pluralize(restarts, "restart")
@@ -375,45 +383,54 @@ impl Query {
     }
 }
 
-fn read(input: &Input) -> Result<Reading, Defect> {
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     let response: Response = json::read_document(input.text)?;
     let is_in_order = |series: &Series| series.values.is_sorted_by_key(|sample| sample.at);
     if !response.data.result.iter().all(is_in_order) {
         let reason = "a series has out-of-order samples";
-        return Err(Defect::Invalid(reason.to_owned()));
+        return Err(FormatError::Invalid(reason.to_owned()));
     }
 
-    let mut measured = Measured::default();
-    let (family, used) = first_histogram(&response.data.result, &mut measured);
-    if !used.is_empty() {
-        let query = Query::guess(family, &used);
-        query.explain(&used, &mut measured);
-        let unit = unit_in_name(family).unwrap_or_else(|| guess_unit(&used, &mut measured));
+    let mut measurements = Measurements::default();
+    let (family, selected_series) = first_histogram(&response.data.result, &mut measurements);
+    if !selected_series.is_empty() {
+        let query = QueryKind::guess(family, &selected_series);
+        query.explain(&selected_series, &mut measurements);
+        let unit = unit_from_name(family)
+            .unwrap_or_else(|| guess_unit(&selected_series, &mut measurements));
 
-        let histograms = collect(&used, &query, unit, input.purpose)?;
-        histograms.add_to(&mut measured, query.seconds());
+        let histograms = build_histograms(&selected_series, &query, unit, input.purpose)?;
+        histograms.add_to(&mut measurements, query.seconds());
     }
-    Ok(Reading::new(LineCount::all_read(input.text), measured))
+    Ok(ParsedFile::new(
+        LineCount::all_read(input.text),
+        measurements,
+    ))
 }
 
 /// The name and the series of the first histogram. Warns about all other series.
 fn first_histogram<'s>(
-    all: &'s [Series],
-    measured: &mut Measured,
+    all_series: &'s [Series],
+    measurements: &mut Measurements,
 ) -> (Option<&'s str>, Vec<&'s Series>) {
-    let is_of_times = |series: &Series| {
-        let is_of_sizes = series
+    let is_latency_histogram = |series: &Series| {
+        let is_size_metric = series
             .metric
             .family()
             .is_some_and(|name| name.ends_with("bytes"));
-        !is_of_sizes && !series.counts().is_empty()
+        !is_size_metric && !series.counts().is_empty()
     };
-    let first = all.iter().find(|series| is_of_times(series));
+    let first = all_series
+        .iter()
+        .find(|series| is_latency_histogram(series));
     let family = first.and_then(|series| series.metric.family());
 
-    let (used, others): (Vec<&Series>, Vec<&Series>) = all.iter().partition(|series| {
-        first.is_some() && series.metric.family() == family && !matches!(series.role(), Role::Other)
-    });
+    let (selected_series, others): (Vec<&Series>, Vec<&Series>) =
+        all_series.iter().partition(|series| {
+            first.is_some()
+                && series.metric.family() == family
+                && !matches!(series.role(), Role::Other)
+        });
     if let Some(example) = others.first() {
         let labels = example
             .metric
@@ -421,24 +438,24 @@ fn first_histogram<'s>(
             .iter()
             .map(|(name, value)| format!("{name}={value}"))
             .join(", ");
-        measured.leave_out(format!(
+        measurements.record_omission(format!(
             "{} of {} series are excluded, such as {{{}}}: only one histogram is read",
             others.len(),
-            all.len(),
+            all_series.len(),
             excerpt(&labels)
         ));
     }
-    if used.is_empty() {
-        measured.note(
+    if selected_series.is_empty() {
+        measurements.add_note(
             "export the series `…_bucket`; `histogram_quantile` interpolates within a bucket and \
              can be 30% too high",
         );
     }
-    (family, used)
+    (family, selected_series)
 }
 
 /// The unit of the bounds in nanoseconds, if the name of the metric has it.
-fn unit_in_name(family: Option<&str>) -> Option<f64> {
+fn unit_from_name(family: Option<&str>) -> Option<f64> {
     family?.rsplit('_').find_map(|word| match word {
         "seconds" => Some(SECOND),
         "milliseconds" | "ms" => Some(MILLISECOND),
@@ -448,11 +465,11 @@ fn unit_in_name(family: Option<&str>) -> Option<f64> {
 }
 
 /// The unit of the bounds in nanoseconds, by their size.
-fn guess_unit(all: &[&Series], measured: &mut Measured) -> f64 {
+fn guess_unit(all_series: &[&Series], measurements: &mut Measurements) -> f64 {
     /// No histogram of requests goes up to this many seconds.
     const MAX_SECONDS: f64 = 1000.0;
 
-    let has_high_bounds = all.iter().any(|series| {
+    let has_high_bounds = all_series.iter().any(|series| {
         matches!(series.role(), Role::Bucket(bound) if bound.is_finite() && bound >= MAX_SECONDS)
     });
     let (unit, name) = if has_high_bounds {
@@ -460,7 +477,7 @@ fn guess_unit(all: &[&Series], measured: &mut Measured) -> f64 {
     } else {
         (SECOND, "seconds")
     };
-    measured.warn(format!(
+    measurements.warn(format!(
         "the file does not specify the bucket unit; edgelag assumes {name}"
     ));
     unit
@@ -468,22 +485,22 @@ fn guess_unit(all: &[&Series], measured: &mut Measured) -> f64 {
 
 /// The series of one classic histogram.
 #[derive(Default)]
-struct Classic {
+struct ClassicHistogram {
     /// Upper bounds in nanoseconds, each with the number of requests up to there.
     cumulative: Vec<Frequency>,
     sum: Option<f64>,
 }
 
-fn collect(
-    all: &[&Series],
-    query: &Query,
+fn build_histograms(
+    all_series: &[&Series],
+    query: &QueryKind,
     unit: f64,
-    purpose: Purpose,
-) -> Result<Histograms, Defect> {
+    purpose: ReadPurpose,
+) -> Result<Histograms, FormatError> {
     let mut histograms = Histograms::new(purpose);
-    let mut classics: BTreeMap<Labels, Classic> = BTreeMap::new();
-    for series in all {
-        let labels = series.metric.of_histogram();
+    let mut classics: BTreeMap<Labels, ClassicHistogram> = BTreeMap::new();
+    for series in all_series {
+        let labels = series.metric.histogram_key();
         match series.role() {
             Role::Bucket(bound) => classics
                 .entry(labels)
@@ -491,10 +508,10 @@ fn collect(
                 .cumulative
                 .push(Frequency {
                     value: bound * unit,
-                    count: query.amount(series),
+                    count: query.total(series),
                 }),
             Role::Sum => {
-                classics.entry(labels).or_default().sum = Some(query.amount(series) * unit);
+                classics.entry(labels).or_default().sum = Some(query.total(series) * unit);
             }
             Role::Native(native) => histograms.add(native.to_histogram(&labels, query, unit)?),
             Role::Count | Role::Other => {}
@@ -508,9 +525,9 @@ fn collect(
     Ok(histograms)
 }
 
-impl Classic {
+impl ClassicHistogram {
     /// Each bound with the count of its own bucket.
-    fn into_buckets(mut self) -> Result<Vec<Frequency>, Defect> {
+    fn into_buckets(mut self) -> Result<Vec<Frequency>, FormatError> {
         /// Prometheus extrapolates each series alone, so their counts can cross a little.
         const MAX_DECREASE: f64 = 0.01;
 
@@ -522,28 +539,36 @@ impl Classic {
         {
             let reason =
                 "a histogram lacks the bucket `le=\"+Inf\"`, which has the slowest requests";
-            return Err(Defect::Invalid(reason.to_owned()));
+            return Err(FormatError::Invalid(reason.to_owned()));
         }
 
         let mut buckets = Vec::new();
-        let mut below = 0.0;
+        let mut count_below = 0.0;
         for Frequency { value, count } in self.cumulative {
-            if count < below * (1.0 - MAX_DECREASE) {
+            if count < count_below * (1.0 - MAX_DECREASE) {
                 let reason = "a bucket has fewer requests than the one below it, which it includes";
-                return Err(Defect::Invalid(reason.to_owned()));
+                return Err(FormatError::Invalid(reason.to_owned()));
             }
-            let own = f64::max(count - below, 0.0);
-            buckets.push(Frequency { value, count: own });
-            below += own;
+            let bucket_count = f64::max(count - count_below, 0.0);
+            buckets.push(Frequency {
+                value,
+                count: bucket_count,
+            });
+            count_below += bucket_count;
         }
         Ok(buckets)
     }
 }
 
 impl NativeHistogram {
-    fn to_histogram(&self, labels: &Labels, query: &Query, unit: f64) -> Result<Histogram, Defect> {
+    fn to_histogram(
+        &self,
+        labels: &Labels,
+        query: &QueryKind,
+        unit: f64,
+    ) -> Result<Histogram, FormatError> {
         let scale = match query {
-            Query::Rates { .. } => Query::RATE_WINDOW,
+            QueryKind::Rates { .. } => QueryKind::RATE_WINDOW,
             _ => 1.0,
         };
 
@@ -551,7 +576,9 @@ impl NativeHistogram {
         for bucket in &self.buckets {
             let Number(count) = bucket.count;
             if !is_amount(count) || bucket.lower.0.is_nan() || bucket.upper.0.is_nan() {
-                return Err(Defect::Invalid("a native histogram is invalid".to_owned()));
+                return Err(FormatError::Invalid(
+                    "a native histogram is invalid".to_owned(),
+                ));
             }
             // Empty buckets are not listed, so each needs its lower bound, too.
             for (bound, count) in [(bucket.lower.0, 0.0), (bucket.upper.0, count * scale)] {

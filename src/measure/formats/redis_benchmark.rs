@@ -4,21 +4,21 @@
 use serde::Deserialize;
 
 use crate::distribution::{Distribution, Quantile};
-use crate::error::Defect;
-use crate::measured::{Group, Measured, Operation, Purpose, TimeKind};
-use crate::reading::{Format, Input, Reading};
-use crate::text::Skip;
+use crate::error::FormatError;
+use crate::measurements::{Measurements, Operation, ReadPurpose, RequestGroup, TimeKind};
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::text::SkipReason;
 use crate::text::number::{MILLISECOND, duration};
 use crate::text::table::Table;
 
 pub(super) const FORMAT: Format = Format {
     name: "redis-benchmark",
-    recognizes: |text| Table::has_columns(text, &["test", "rps"]) || has_only_rates(text),
+    recognizes: |text| Table::has_columns(text, &["test", "rps"]) || is_legacy_format(text),
     read,
 };
 
 /// Old versions write no header, and only `"GET","529.24"` for each test.
-fn has_only_rates(text: &str) -> bool {
+fn is_legacy_format(text: &str) -> bool {
     let Some(table) = Table::new(text) else {
         return false;
     };
@@ -34,14 +34,14 @@ struct Line<'l> {
     p99_latency_ms: Option<&'l str>,
 }
 
-fn read(input: &Input) -> Result<Reading, Defect> {
-    if has_only_rates(input.text) {
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
+    if is_legacy_format(input.text) {
         let reason = "this version of redis-benchmark writes no times; use version 7 or later";
-        return Err(Defect::Invalid(reason.to_owned()));
+        return Err(FormatError::Invalid(reason.to_owned()));
     }
 
-    let table = Table::new(input.text).ok_or(Defect::Empty)?;
-    let mut measured = Measured::default();
+    let table = Table::new(input.text).ok_or(FormatError::Empty)?;
+    let mut measurements = Measurements::default();
     let lines = table.read_rows(|row| {
         let line: Line = row.parse()?;
         let command = line.test.split(' ').next().unwrap_or_default();
@@ -49,43 +49,47 @@ fn read(input: &Input) -> Result<Reading, Defect> {
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || "_.".contains(c))
         {
-            return Err(Skip::invalid(command, "a command"));
+            return Err(SkipReason::invalid(command, "a command"));
         }
-        let operation = Operation::named(command);
+        let operation = Operation::from_name(command);
         if operation == Operation::Any {
-            return Err(Skip::Unneeded("other commands"));
+            return Err(SkipReason::Unneeded("other commands"));
         }
 
-        let times = line.times()?;
-        measured.add_times(TimeKind::Client, Group::anywhere(operation), Some(times));
+        let times = line.latencies()?;
+        measurements.add_latencies(
+            TimeKind::Client,
+            RequestGroup::without_location(operation),
+            Some(times),
+        );
         Ok(())
     });
 
-    if input.purpose == Purpose::Validation && lines.unneeded() > 0 {
-        measured.leave_out("commands that neither read nor write a key are excluded");
+    if input.purpose == ReadPurpose::Validation && lines.unneeded() > 0 {
+        measurements.record_omission("commands that neither read nor write a key are excluded");
     }
-    measured.note(
+    measurements.add_note(
         "a fixed number of clients ran one test after the other: there is no rate and no \
          read/write mix",
     );
-    Ok(Reading::new(lines, measured))
+    Ok(ParsedFile::new(lines, measurements))
 }
 
 impl Line<'_> {
-    fn times(&self) -> Result<Distribution, Skip> {
+    fn latencies(&self) -> Result<Distribution, SkipReason> {
         let mut percentiles = Vec::new();
-        for (share, field) in [
+        for (q, field) in [
             (0.5, self.p50_latency_ms),
             (0.95, self.p95_latency_ms),
             (0.99, self.p99_latency_ms),
         ] {
             if let Some(millis) = field {
-                percentiles.push(Quantile::new(share, duration(millis, MILLISECOND)?));
+                percentiles.push(Quantile::new(q, duration(millis, MILLISECOND)?));
             }
         }
 
         let mean = self.avg_latency_ms.map(|mean| duration(mean, MILLISECOND));
-        Distribution::for_percentiles(percentiles, mean.transpose()?, None)
-            .ok_or_else(|| Skip::unreadable("there is no time"))
+        Distribution::from_percentiles(percentiles, mean.transpose()?, None)
+            .ok_or_else(|| SkipReason::unreadable("there is no time"))
     }
 }

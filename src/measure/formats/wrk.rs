@@ -1,8 +1,8 @@
 //! `wrk --latency`: <https://github.com/wg/wrk>. It is only recognized to say why it is of no use.
 
-use crate::measured::Measured;
-use crate::reading::{Format, Input, Reading};
-use crate::text::{Skip, excerpt, read_lines};
+use crate::measurements::Measurements;
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::text::{SkipReason, excerpt, read_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "wrk",
@@ -10,25 +10,25 @@ pub(super) const FORMAT: Format = Format {
     read: |input| Ok(read(input)),
 };
 
-fn read(input: &Input) -> Reading {
+fn read(input: &Input) -> ParsedFile {
     let mut p50 = "unknown";
     let mut p99 = "unknown";
     let lines = read_lines(input.text, |line| {
         match line.trim().split_once(' ') {
             Some(("50%", time)) => p50 = time,
             Some(("99%", time)) => p99 = time,
-            _ => return Err(Skip::Unneeded("other statistics")),
+            _ => return Err(SkipReason::Unneeded("other statistics")),
         }
         Ok(())
     });
 
-    let mut measured = Measured::default();
-    measured.warn(format!(
+    let mut measurements = Measurements::default();
+    measurements.warn(format!(
         "wrk adds synthetic samples for each time above twice the mean, so its p99 ({}) is not a \
          measurement, and its p50 ({}) is an upper bound. Its times are excluded; use server \
          metrics, wrk2 or k6",
         excerpt(p99),
         excerpt(p50)
     ));
-    Reading::new(lines, measured)
+    ParsedFile::new(lines, measurements)
 }

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::distribution::{Distribution, Quantile};
-use crate::measured::{Group, Measured, Operation, Purpose, TimeKind, Traffic};
+use crate::measurements::{Measurements, Operation, ReadPurpose, RequestGroup, TimeKind, Traffic};
 use crate::outcome::{Outcome, OutcomeCounts};
-use crate::reading::{Format, Input, Reading};
-use crate::text::number::{MICROSECOND, MILLISECOND, amount, duration, rounded};
-use crate::text::{Skip, read_lines};
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::text::number::{MICROSECOND, MILLISECOND, duration, parse_amount, rounded};
+use crate::text::{SkipReason, read_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "YCSB",
@@ -17,45 +17,47 @@ pub(super) const FORMAT: Format = Format {
 
 /// `[READ], 99thPercentileLatency(us), 188543`
 struct Line<'l> {
-    subject: &'l str,
-    measure: &'l str,
+    section: &'l str,
+    metric: &'l str,
     unit: &'l str,
     value: &'l str,
 }
 
 impl<'l> Line<'l> {
-    fn parse(line: &'l str) -> Result<Line<'l>, Skip> {
+    fn parse(line: &'l str) -> Result<Line<'l>, SkipReason> {
         let fields: Vec<&str> = line.split(',').map(str::trim).collect();
-        let subject = fields[0]
+        let section = fields[0]
             .strip_prefix('[')
             .and_then(|name| name.strip_suffix(']'));
-        let Some(subject) = subject else {
-            return Err(Skip::Unneeded("messages"));
+        let Some(section) = section else {
+            return Err(SkipReason::Unneeded("messages"));
         };
-        let [_, measure, value] = fields[..] else {
-            return Err(Skip::unreadable("the result does not have three fields"));
+        let [_, metric, value] = fields[..] else {
+            return Err(SkipReason::unreadable(
+                "the result does not have three fields",
+            ));
         };
 
-        let (measure, unit) = measure.split_once('(').unwrap_or((measure, ""));
+        let (metric, unit) = metric.split_once('(').unwrap_or((metric, ""));
         Ok(Line {
-            subject,
-            measure,
+            section,
+            metric,
             unit: unit.trim_end_matches(')'),
             value,
         })
     }
 
-    fn nanos(&self) -> Result<f64, Skip> {
+    fn nanos(&self) -> Result<f64, SkipReason> {
         match self.unit {
             "us" => duration(self.value, MICROSECOND),
             "ms" => duration(self.value, MILLISECOND),
-            unit => Err(Skip::invalid(unit, "a unit of time")),
+            unit => Err(SkipReason::invalid(unit, "a unit of time")),
         }
     }
 
     /// 0.99 for `99thPercentileLatency`.
-    fn percentile(&self) -> Option<f64> {
-        let ordinal = self.measure.strip_suffix("PercentileLatency")?;
+    fn quantile_level(&self) -> Option<f64> {
+        let ordinal = self.metric.strip_suffix("PercentileLatency")?;
         let percent: f64 = ordinal.trim_end_matches(char::is_alphabetic).parse().ok()?;
         if percent > 0.0 && percent < 100.0 {
             Some(percent / 100.0)
@@ -71,125 +73,127 @@ struct Summary<'l> {
     /// Of all operations, per second.
     throughput: Option<f64>,
     /// By the name of the operation, such as `INSERT`.
-    operations: BTreeMap<&'l str, Results>,
-    outcomes: BTreeMap<Group, OutcomeCounts>,
+    operations: BTreeMap<&'l str, OperationStats>,
+    outcomes: BTreeMap<RequestGroup, OutcomeCounts>,
     /// The subject and the measure of each result so far.
     seen: BTreeSet<(&'l str, &'l str)>,
 }
 
 /// Times are in nanoseconds.
 #[derive(Default)]
-struct Results {
+struct OperationStats {
     count: Option<f64>,
     mean: Option<f64>,
     percentiles: Vec<Quantile>,
 }
 
-fn read(input: &Input) -> Reading {
+fn read(input: &Input) -> ParsedFile {
     let mut summary = Summary::default();
     let lines = read_lines(input.text, |line| summary.add(&Line::parse(line)?));
 
-    let mut measured = summary.into_measured(input.purpose);
+    let mut measurements = summary.into_measurements(input.purpose);
     if !input.text.contains("-target") {
-        measured.note("without `-target`, the rate does not reflect user demand");
+        measurements.add_note("without `-target`, the rate does not reflect user demand");
     }
-    Reading::new(lines, measured)
+    ParsedFile::new(lines, measurements)
 }
 
 impl<'l> Summary<'l> {
-    fn add(&mut self, line: &Line<'l>) -> Result<(), Skip> {
-        if line.subject.starts_with("Intended-") {
-            return Err(Skip::Unneeded(
+    fn add(&mut self, line: &Line<'l>) -> Result<(), SkipReason> {
+        if line.section.starts_with("Intended-") {
+            return Err(SkipReason::Unneeded(
                 "the load generator's own queue in the times",
             ));
         }
-        if !self.seen.insert((line.subject, line.measure)) {
-            return Err(Skip::unreadable("a result repeats; give each run a file"));
+        if !self.seen.insert((line.section, line.metric)) {
+            return Err(SkipReason::unreadable(
+                "a result repeats; give each run a file",
+            ));
         }
 
-        match (line.subject, line.measure) {
+        match (line.section, line.metric) {
             ("OVERALL", "RunTime") => self.seconds = Some(line.nanos()? / 1e9),
-            ("OVERALL", "Throughput") => self.throughput = Some(amount(line.value)?),
+            ("OVERALL", "Throughput") => self.throughput = Some(parse_amount(line.value)?),
             _ => return self.add_result(line),
         }
         Ok(())
     }
 
-    fn add_result(&mut self, line: &Line<'l>) -> Result<(), Skip> {
-        let (name, outcome) = match line.subject.strip_suffix("-FAILED") {
+    fn add_result(&mut self, line: &Line<'l>) -> Result<(), SkipReason> {
+        let (name, outcome) = match line.section.strip_suffix("-FAILED") {
             Some(name) => (name, Outcome::Failed),
-            None => (line.subject, Outcome::Answered),
+            None => (line.section, Outcome::Succeeded),
         };
-        let operation = Operation::named(name);
+        let operation = Operation::from_name(name);
         if operation == Operation::Any {
-            return Err(Skip::Unneeded("results for other operations"));
+            return Err(SkipReason::Unneeded("results for other operations"));
         }
 
-        if line.measure == "Operations" {
-            let counts = self.outcomes.entry(Group::anywhere(operation));
-            counts.or_default().add(outcome, amount(line.value)?);
+        if line.metric == "Operations" {
+            let counts = self
+                .outcomes
+                .entry(RequestGroup::without_location(operation));
+            counts.or_default().add(outcome, parse_amount(line.value)?);
         }
         if outcome == Outcome::Failed {
             return Ok(());
         }
 
-        let results = self.operations.entry(name).or_default();
-        match (line.measure, line.percentile()) {
-            ("Operations", _) => results.count = Some(amount(line.value)?),
-            ("AverageLatency", _) => results.mean = Some(line.nanos()?),
-            (_, Some(share)) => results
-                .percentiles
-                .push(Quantile::new(share, line.nanos()?)),
-            _ => return Err(Skip::Unneeded("other statistics")),
+        let stats = self.operations.entry(name).or_default();
+        match (line.metric, line.quantile_level()) {
+            ("Operations", _) => stats.count = Some(parse_amount(line.value)?),
+            ("AverageLatency", _) => stats.mean = Some(line.nanos()?),
+            (_, Some(q)) => stats.percentiles.push(Quantile::new(q, line.nanos()?)),
+            _ => return Err(SkipReason::Unneeded("other statistics")),
         }
         Ok(())
     }
 
-    fn into_measured(self, purpose: Purpose) -> Measured {
-        let mut measured = Measured::default();
-        OutcomeCounts::report(&self.outcomes, &mut measured, purpose);
-        self.add_traffic(&mut measured);
+    fn into_measurements(self, purpose: ReadPurpose) -> Measurements {
+        let mut measurements = Measurements::default();
+        OutcomeCounts::report(&self.outcomes, &mut measurements, purpose);
+        self.add_traffic(&mut measurements);
 
-        for (name, results) in self.operations {
-            if results.count == Some(0.0) {
+        for (name, stats) in self.operations {
+            if stats.count == Some(0.0) {
                 continue;
             }
-            if results.count.is_none() {
-                measured.warn(format!(
+            if stats.count.is_none() {
+                measurements.warn(format!(
                     "`{name}` has no `Operations`, so the rate excludes them"
                 ));
             }
 
-            let times =
-                Distribution::for_percentiles(results.percentiles, results.mean, results.count);
-            let group = Group::anywhere(Operation::named(name));
-            measured.add_times(TimeKind::Client, group, times);
+            let latencies =
+                Distribution::from_percentiles(stats.percentiles, stats.mean, stats.count);
+            let group = RequestGroup::without_location(Operation::from_name(name));
+            measurements.add_latencies(TimeKind::Client, group, latencies);
         }
-        measured
+        measurements
     }
 
-    fn add_traffic(&self, measured: &mut Measured) {
-        const MAX_DIFFERENCE: f64 = 0.05;
+    fn add_traffic(&self, measurements: &mut Measurements) {
+        const RELATIVE_TOLERANCE: f64 = 0.05;
 
         let Some(seconds) = self.seconds else {
-            measured.warn("the file has no `RunTime`, so there is no rate");
+            measurements.warn("the file has no `RunTime`, so there is no rate");
             return;
         };
-        let mut traffic = Traffic::during(seconds);
+        let mut traffic = Traffic::for_period(seconds);
         for (group, counts) in &self.outcomes {
             traffic.add(group.clone(), counts.total());
         }
 
-        let rate = traffic.rate_of(traffic.total());
+        let rate = traffic.per_second(traffic.total());
         if let Some(throughput) = self.throughput
-            && (rate - throughput).abs() > MAX_DIFFERENCE * throughput
+            && (rate - throughput).abs() > RELATIVE_TOLERANCE * throughput
         {
-            measured.warn(format!(
+            measurements.warn(format!(
                 "reads and writes total {}/s, but overall throughput is {}/s",
                 rounded(rate),
                 rounded(throughput)
             ));
         }
-        measured.traffic = Some(traffic);
+        measurements.traffic = Some(traffic);
     }
 }

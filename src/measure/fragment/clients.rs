@@ -8,76 +8,76 @@ use edgelag_base::words::pluralize;
 use edgelag_model::topology::find;
 
 use super::writer::{Writer, toml_string};
-use crate::aliases::{LocationAliases, known_location, location};
-use crate::file::Source;
-use crate::measured::{RequestCounts, Traffic};
+use crate::aliases::{LocationAliases, known_location, resolve_location};
+use crate::file::MeasurementSource;
+use crate::measurements::{RequestCounts, Traffic};
 use crate::text::number::rounded;
 
 /// The traffic of one source, by location.
-struct Populations<'s> {
-    source: &'s Source,
+struct ClientGroups<'s> {
+    source: &'s MeasurementSource,
     traffic: &'s Traffic,
-    located: BTreeMap<String, RequestCounts>,
+    by_location: BTreeMap<String, RequestCounts>,
     /// The requests without a location.
-    rest: RequestCounts,
+    unlocated: RequestCounts,
     /// How many names or addresses have sent the rest.
-    locations_of_rest: usize,
+    unlocated_senders: usize,
 }
 
 /// Several files can have the same requests, so their rates are not added: the first source with
 /// a location gives its traffic. Traffic without any location only counts if no source has one.
-pub(super) fn write(sources: &[Source], writer: &mut Writer) {
-    let measured: BTreeSet<&str> = sources
+pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
+    let measured_locations: BTreeSet<&str> = sources
         .iter()
-        .flat_map(|it| it.measured.measured_locations())
+        .flat_map(|source| source.measurements.measured_locations())
         .collect();
-    let mut all: Vec<Populations> = sources
+    let mut groups_by_source: Vec<ClientGroups> = sources
         .iter()
-        .filter_map(|source| Populations::new(source, writer.aliases, &measured))
+        .filter_map(|source| ClientGroups::new(source, writer.aliases, &measured_locations))
         .collect();
-    all.sort_by_key(|populations| populations.located.is_empty());
+    groups_by_source.sort_by_key(|client_groups| client_groups.by_location.is_empty());
 
-    let mut written: BTreeSet<&str> = BTreeSet::new();
-    for (rank, populations) in all.iter().enumerate() {
-        let mut unused = 0.0;
-        for (location, counts) in &populations.located {
-            if written.insert(location) {
-                populations.write_located(location, counts, writer);
+    let mut seen_locations: BTreeSet<&str> = BTreeSet::new();
+    for (rank, client_groups) in groups_by_source.iter().enumerate() {
+        let mut skipped_requests = 0.0;
+        for (location, counts) in &client_groups.by_location {
+            if seen_locations.insert(location) {
+                client_groups.write_located(location, counts, writer);
             } else {
-                unused += counts.total();
+                skipped_requests += counts.total();
             }
         }
 
         if rank > 0 {
-            unused += populations.rest.total();
-        } else if populations.rest.total() > 0.0 {
-            populations.write_rest(writer);
+            skipped_requests += client_groups.unlocated.total();
+        } else if client_groups.unlocated.total() > 0.0 {
+            client_groups.write_unlocated(writer);
         }
-        if unused > 0.0 {
+        if skipped_requests > 0.0 {
             writer.warn(format!(
                 "{}: its {} requests/s are not added, because another file may have the same ones",
-                populations.source.name(),
-                rounded(populations.traffic.rate_of(unused))
+                client_groups.source.name(),
+                rounded(client_groups.traffic.per_second(skipped_requests))
             ));
         }
     }
 }
 
-impl<'s> Populations<'s> {
+impl<'s> ClientGroups<'s> {
     /// An unknown name is a location only if times or round trips were `measured` there. Otherwise
     /// it is some visitor.
     fn new(
-        source: &'s Source,
+        source: &'s MeasurementSource,
         aliases: &LocationAliases,
-        measured: &BTreeSet<&str>,
-    ) -> Option<Populations<'s>> {
-        let traffic = source.measured.traffic.as_ref()?;
-        let mut populations = Populations {
+        measured_locations: &BTreeSet<&str>,
+    ) -> Option<ClientGroups<'s>> {
+        let traffic = source.measurements.traffic.as_ref()?;
+        let mut client_groups = ClientGroups {
             source,
             traffic,
-            located: BTreeMap::new(),
-            rest: RequestCounts::default(),
-            locations_of_rest: 0,
+            by_location: BTreeMap::new(),
+            unlocated: RequestCounts::default(),
+            unlocated_senders: 0,
         };
 
         for (location_name, counts) in &traffic.by_location {
@@ -85,84 +85,86 @@ impl<'s> Populations<'s> {
                 continue;
             }
             let location = match location_name {
-                Some(name) if measured.contains(name.as_str()) => Some(location(name, aliases)),
+                Some(name) if measured_locations.contains(name.as_str()) => {
+                    Some(resolve_location(name, aliases))
+                }
                 Some(name) => known_location(name, aliases),
                 None => None,
             };
 
             if let Some(location) = location {
-                populations
-                    .located
+                client_groups
+                    .by_location
                     .entry(location)
                     .or_default()
                     .merge(counts);
             } else {
-                populations.rest.merge(counts);
-                populations.locations_of_rest += usize::from(location_name.is_some());
+                client_groups.unlocated.merge(counts);
+                client_groups.unlocated_senders += usize::from(location_name.is_some());
             }
         }
-        Some(populations)
+        Some(client_groups)
     }
 
     fn write_located(&self, location: &str, counts: &RequestCounts, writer: &mut Writer) {
-        writer.begin_table("client", location);
-        writer.uses_location(location);
+        writer.start_table("client", location);
+        writer.record_location(location);
         self.write_arrivals(location, counts, writer);
         write_mix(counts, writer);
 
-        if let Some(known) = find(location)
+        if let Some(builtin) = find(location)
             && !counts.by_hour.is_empty()
         {
             // Scenarios have the hours of local solar time.
-            let hours_ahead = (known.coordinates.longitude_deg() / 15.0).round() as i32;
-            let mut local = counts.by_hour.clone();
-            local.rotate_right(hours_ahead.rem_euclid(24) as usize);
-            let weights = local.into_iter().map(rounded).join(", ");
+            let utc_offset_hours = (builtin.coordinates.longitude_deg() / 15.0).round() as i32;
+            let mut local_counts = counts.by_hour.clone();
+            local_counts.rotate_right(utc_offset_hours.rem_euclid(24) as usize);
+            let weights = local_counts.into_iter().map(rounded).join(", ");
             writer.line(format!("day.hourly.weights = [{weights}]"));
         }
     }
 
-    fn write_rest(&self, writer: &mut Writer) {
-        writer.begin_table("client", "users");
-        self.write_arrivals("world", &self.rest, writer);
-        write_mix(&self.rest, writer);
+    fn write_unlocated(&self, writer: &mut Writer) {
+        writer.start_table("client", "users");
+        self.write_arrivals("world", &self.unlocated, writer);
+        write_mix(&self.unlocated, writer);
 
-        if self.locations_of_rest > 0 {
+        if self.unlocated_senders > 0 {
             writer.warn(format!(
                 "{}: the requests of {} without a location ({}%) are spread over the world; name \
                  locations with --location",
                 self.source.name(),
-                pluralize(self.locations_of_rest, "sender"),
-                rounded(100.0 * self.rest.total() / self.traffic.total())
+                pluralize(self.unlocated_senders, "sender"),
+                rounded(100.0 * self.unlocated.total() / self.traffic.total())
             ));
         }
     }
 
-    fn write_arrivals(&self, at: &str, counts: &RequestCounts, writer: &mut Writer) {
+    fn write_arrivals(&self, location: &str, counts: &RequestCounts, writer: &mut Writer) {
         let requests = counts.total();
-        let rate = rounded(self.traffic.rate_of(requests));
+        let rate = rounded(self.traffic.per_second(requests));
         let basis = match self.traffic.seconds {
             Some(seconds) => format!("{requests:.0} requests in {seconds:.0} s"),
             None => "the mean of the rates in the file".to_owned(),
         };
 
-        writer.line(format!("at = {}", toml_string(at)));
+        writer.line(format!("at = {}", toml_string(location)));
         writer.line("namespace = \"store\"");
         writer.line(format!("arrivals.poisson = \"{rate}/s\"    # {basis}"));
     }
 }
 
 fn write_mix(counts: &RequestCounts, writer: &mut Writer) {
-    let known = counts.reads + counts.writes;
-    if known == 0.0 {
+    let reads_and_writes = counts.reads + counts.writes;
+    if reads_and_writes == 0.0 {
         writer.comment("mix = { read = …, write = … }    # not in the file");
         return;
     }
 
-    let read = rounded(counts.reads / known);
-    let write = rounded(counts.writes / known);
+    let read = rounded(counts.reads / reads_and_writes);
+    let write = rounded(counts.writes / reads_and_writes);
     let mut line = format!("mix = {{ read = {read}, write = {write} }}");
-    let others = counts.total() - known;
+    let others = counts.total() - reads_and_writes;
     if others >= 0.5 {
         line += &format!("    # {others:.0} requests are neither, and only count toward the rate");
     }

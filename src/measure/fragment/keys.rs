@@ -4,28 +4,32 @@ use edgelag_base::math::pow;
 
 use super::writer::Writer;
 use crate::distribution::Unit;
-use crate::file::Source;
+use crate::file::MeasurementSource;
 
 /// The source with the most keys gives their popularity, and the first one with sizes gives those.
-pub(super) fn write(sources: &[Source], writer: &mut Writer) {
-    let all_uses = sources.iter().map(|source| &source.measured.key_uses[..]);
-    let uses = all_uses.max_by_key(|uses| uses.len()).unwrap_or_default();
+pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
+    let counts_by_source = sources
+        .iter()
+        .map(|source| &source.measurements.key_access_counts[..]);
+    let access_counts = counts_by_source
+        .max_by_key(|access_counts| access_counts.len())
+        .unwrap_or_default();
     let sizes = sources
         .iter()
-        .find_map(|source| source.measured.sizes.as_ref());
-    let size = sizes.and_then(|sizes| sizes.assignment("size", Unit::Bytes));
-    if uses.is_empty() && size.is_none() {
+        .find_map(|source| source.measurements.sizes.as_ref());
+    let size = sizes.and_then(|sizes| sizes.to_toml("size", Unit::Bytes));
+    if access_counts.is_empty() && size.is_none() {
         return;
     }
 
     writer.line("\n[namespace.store.keys]");
-    if !uses.is_empty() {
+    if !access_counts.is_empty() {
         writer.line(format!(
             "count = {}    # only those in the file",
-            uses.len()
+            access_counts.len()
         ));
     }
-    if let Some(Popularity { keys, exponent }) = Popularity::estimate(uses) {
+    if let Some(Popularity { keys, exponent }) = Popularity::estimate(access_counts) {
         writer.comment(format!("With unused ones, about {keys:.0} exist."));
         writer.line(format!("popularity.zipf = {exponent:.2}"));
     }
@@ -47,25 +51,28 @@ impl Popularity {
     /// Sorted counts would be too steep, because chance decides their order. The share of pairs of
     /// requests with the same key has no order. The number of unused keys follows from those used
     /// once and twice (A. Chao, Scand. J. Statistics 11, 1984).
-    fn estimate(uses: &[u64]) -> Option<Popularity> {
+    fn estimate(access_counts: &[u64]) -> Option<Popularity> {
         const MAX_EXPONENT: f64 = 5.0;
-        const HALVINGS: u32 = 20;
+        const BISECTION_STEPS: u32 = 20;
 
-        let equal_pairs: f64 = uses.iter().map(|&count| pairs_among(count as f64)).sum();
-        if equal_pairs == 0.0 {
+        let collisions: f64 = access_counts
+            .iter()
+            .map(|&count| pair_count(count as f64))
+            .sum();
+        if collisions == 0.0 {
             return None;
         }
-        let share_of_equal_pairs = equal_pairs / pairs_among(uses.iter().sum::<u64>() as f64);
+        let collision_rate = collisions / pair_count(access_counts.iter().sum::<u64>() as f64);
 
-        let used_once = uses.iter().filter(|&&count| count == 1).count() as f64;
-        let used_twice = uses.iter().filter(|&&count| count == 2).count() as f64;
-        let keys = uses.len() as f64 + pairs_among(used_once) / (used_twice + 1.0);
+        let singletons = access_counts.iter().filter(|&&count| count == 1).count() as f64;
+        let doubletons = access_counts.iter().filter(|&&count| count == 2).count() as f64;
+        let keys = access_counts.len() as f64 + pair_count(singletons) / (doubletons + 1.0);
 
         let mut low = 0.0;
         let mut high = MAX_EXPONENT;
-        for _ in 0..HALVINGS {
+        for _ in 0..BISECTION_STEPS {
             let exponent = f64::midpoint(low, high);
-            if collision_probability(keys, exponent) < share_of_equal_pairs {
+            if collision_probability(keys, exponent) < collision_rate {
                 low = exponent;
             } else {
                 high = exponent;
@@ -78,18 +85,18 @@ impl Popularity {
     }
 }
 
-fn pairs_among(count: f64) -> f64 {
+fn pair_count(count: f64) -> f64 {
     count * (count - 1.0).max(0.0) / 2.0
 }
 
 /// The probability that two requests have the same key.
 fn collision_probability(keys: f64, exponent: f64) -> f64 {
-    let total = sum_of_powers(keys, exponent);
-    sum_of_powers(keys, 2.0 * exponent) / (total * total)
+    let total = generalized_harmonic(keys, exponent);
+    generalized_harmonic(keys, 2.0 * exponent) / (total * total)
 }
 
 /// The sum of rank^−exponent over all ranks. After the first ones, it is the integral.
-fn sum_of_powers(ranks: f64, exponent: f64) -> f64 {
+fn generalized_harmonic(ranks: f64, exponent: f64) -> f64 {
     const EXACT_RANKS: f64 = 1000.0;
 
     let exact = ranks.min(EXACT_RANKS).floor();

@@ -11,12 +11,12 @@ use std::collections::BTreeSet;
 use crate::aliases::LocationAliases;
 use crate::distribution::Unit;
 use crate::error::ReadError;
-use crate::file::{MeasurementFile, Source, sources, unused_aliases};
-use crate::measured::Purpose;
+use crate::file::{MeasurementFile, MeasurementSource, sources, unused_aliases};
+use crate::measurements::ReadPurpose;
 pub(crate) use writer::toml_string;
 use writer::{Writer, comment};
 
-const INTRODUCTION: &str = "\
+const PREAMBLE: &str = "\
 # Measured values, written by `edgelag calibrate`. To use them in a scenario: extends = \"FILE\"
 # The scenario must add `duration`, and the namespace's `replicas` and `replication`.
 ";
@@ -30,7 +30,7 @@ pub struct Fragment {
     pub warnings: Vec<String>,
 }
 
-/// Writes everything that the files say, which were read for a [`Purpose::Calibration`]. `aliases`
+/// Writes everything that the files say, which were read for a [`ReadPurpose::Calibration`]. `aliases`
 /// gives locations to the names and addresses in them.
 ///
 /// # Errors
@@ -39,9 +39,9 @@ pub fn fragment(
     files: Vec<MeasurementFile>,
     aliases: &LocationAliases,
 ) -> Result<Fragment, ReadError> {
-    let sources = sources(files, aliases, Purpose::Calibration);
-    if let Some(useless) = sources.iter().find(|source| !is_usable(source)) {
-        return Err(useless.nothing_usable());
+    let sources = sources(files, aliases, ReadPurpose::Calibration);
+    if let Some(unusable_source) = sources.iter().find(|source| !is_usable(source)) {
+        return Err(unusable_source.no_usable_data_error());
     }
 
     let mut writer = Writer::new(aliases);
@@ -50,13 +50,15 @@ pub fn fragment(
     sites::write(&sources, &mut writer);
     clients::write(&sources, &mut writer);
 
-    let known: BTreeSet<&str> = sources
+    let known_names: BTreeSet<&str> = sources
         .iter()
-        .flat_map(|it| it.measured.aliases())
+        .flat_map(|source| source.measurements.aliasable_names())
         .collect();
-    writer.warnings.extend(unused_aliases(aliases, &known));
+    writer
+        .warnings
+        .extend(unused_aliases(aliases, &known_names));
 
-    let mut text = INTRODUCTION.to_owned();
+    let mut text = PREAMBLE.to_owned();
     for source in &sources {
         text += &describe(source);
     }
@@ -64,33 +66,34 @@ pub fn fragment(
         text += "#\n";
         text.extend(writer.warnings.iter().map(|warning| comment(warning)));
     }
-    text += &writer.own_locations();
+    text += &writer.render_custom_locations();
     text += &writer.text;
 
-    let of_files = sources.iter().flat_map(Source::warnings);
-    let warnings = of_files.chain(writer.warnings).collect();
+    let file_warnings = sources.iter().flat_map(MeasurementSource::warnings);
+    let warnings = file_warnings.chain(writer.warnings).collect();
     Ok(Fragment { text, warnings })
 }
 
-fn is_usable(source: &Source) -> bool {
-    let measured = &source.measured;
-    let of_requests = measured.times.iter().map(|times| &times.values);
-    let of_network = measured.round_trips.iter().map(|trips| &trips.values);
+fn is_usable(source: &MeasurementSource) -> bool {
+    let measurements = &source.measurements;
+    let latencies = measurements.latencies.iter().map(|times| &times.values);
+    let round_trips = measurements.round_trips.iter().map(|trips| &trips.values);
 
-    let mut all_times = of_requests.chain(of_network);
-    measured.traffic.is_some() || all_times.any(|it| it.assignment("", Unit::Nanoseconds).is_some())
+    let mut distributions = latencies.chain(round_trips);
+    measurements.traffic.is_some()
+        || distributions.any(|values| values.to_toml("", Unit::Nanoseconds).is_some())
 }
 
-fn describe(source: &Source) -> String {
+fn describe(source: &MeasurementSource) -> String {
     let mut text = "#\n".to_owned();
     text += &comment(&format!("{}: {}", source.name(), source.format));
 
-    let measured = &source.measured;
+    let measurements = &source.measurements;
     for line in source
-        .accounts
+        .line_summaries
         .iter()
-        .chain(&measured.warnings)
-        .chain(&measured.notes)
+        .chain(&measurements.warnings)
+        .chain(&measurements.notes)
     {
         text += &comment(&format!("- {line}"));
     }

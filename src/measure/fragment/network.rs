@@ -5,27 +5,27 @@ use std::collections::BTreeMap;
 use edgelag_base::words::quoted;
 
 use super::writer::Writer;
-use crate::aliases::{Ends, UNNAMED_CLIENT, UNNAMED_SERVER, location};
+use crate::aliases::{Endpoints, UNNAMED_CLIENT, UNNAMED_SERVER, resolve_location};
 use crate::distribution::{Distribution, Unit};
-use crate::file::Source;
+use crate::file::MeasurementSource;
 
 struct Candidate<'s> {
-    source: &'s Source,
+    source: &'s MeasurementSource,
     values: &'s Distribution,
 }
 
 /// Of several measurements of the same pair of locations, the first one counts.
-pub(super) fn write(sources: &[Source], writer: &mut Writer) {
-    let mut by_pair: BTreeMap<Ends, Vec<Candidate>> = BTreeMap::new();
+pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
+    let mut by_pair: BTreeMap<Endpoints, Vec<Candidate>> = BTreeMap::new();
     for source in sources {
-        for trips in &source.measured.round_trips {
-            let ends = Ends {
-                from: location(&trips.ends.from, writer.aliases),
-                to: location(&trips.ends.to, writer.aliases),
+        for trips in &source.measurements.round_trips {
+            let endpoints = Endpoints {
+                from: resolve_location(&trips.endpoints.from, writer.aliases),
+                to: resolve_location(&trips.endpoints.to, writer.aliases),
             };
             let values = &trips.values;
             by_pair
-                .entry(ends)
+                .entry(endpoints)
                 .or_default()
                 .push(Candidate { source, values });
         }
@@ -40,7 +40,7 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
     for name in [UNNAMED_CLIENT, UNNAMED_SERVER] {
         if by_pair
             .keys()
-            .any(|ends| ends.from == name || ends.to == name)
+            .any(|endpoints| endpoints.from == name || endpoints.to == name)
         {
             writer.comment(format!(
                 "The file does not say where `{name}` is: --location {name}=LOCATION"
@@ -48,39 +48,39 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
         }
     }
 
-    for (ends, candidates) in by_pair {
-        write_pair(&ends, candidates[0].values, writer);
-        for unused in &candidates[1..] {
+    for (endpoints, candidates) in by_pair {
+        write_pair(&endpoints, candidates[0].values, writer);
+        for duplicate in &candidates[1..] {
             writer.warn(format!(
                 "{}: its round trips from {} to {} are not used, because that pair was already \
                  measured",
-                unused.source.name(),
-                ends.from,
-                ends.to
+                duplicate.source.name(),
+                endpoints.from,
+                endpoints.to
             ));
         }
     }
 }
 
-fn write_pair(ends: &Ends, values: &Distribution, writer: &mut Writer) {
+fn write_pair(endpoints: &Endpoints, values: &Distribution, writer: &mut Writer) {
     if values.count().is_some() {
         let mut description = values.describe(Unit::Nanoseconds);
         if let Some(median) = values.quantile(0.5) {
-            let jitter = Unit::Nanoseconds.format((median - values.least()) / 2.0);
+            let jitter = Unit::Nanoseconds.format((median - values.min_value()) / 2.0);
             description += &format!("; one-way jitter: median {jitter}");
         }
         writer.comment(description);
     }
 
-    let key = format!("{}.{}", quoted(&ends.from), quoted(&ends.to));
-    let Some(assignment) = values.assignment(&key, Unit::Nanoseconds) else {
+    let key = format!("{}.{}", quoted(&endpoints.from), quoted(&endpoints.to));
+    let Some(assignment) = values.to_toml(&key, Unit::Nanoseconds) else {
         writer.warn(format!(
             "the percentiles from {} to {} do not form a distribution and are not used",
-            ends.from, ends.to
+            endpoints.from, endpoints.to
         ));
         return;
     };
     writer.line(assignment);
-    writer.uses_location(&ends.from);
-    writer.uses_location(&ends.to);
+    writer.record_location(&endpoints.from);
+    writer.record_location(&endpoints.to);
 }

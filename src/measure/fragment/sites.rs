@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::writer::{Writer, toml_string};
-use crate::aliases::location;
+use crate::aliases::resolve_location;
 use crate::distribution::Unit;
-use crate::file::Source;
-use crate::measured::{Operation, TimeKind, Times};
+use crate::file::MeasurementSource;
+use crate::measurements::{Latencies, Operation, TimeKind};
 
 const READ: &str = "service.read";
 const WRITE: &str = "service.write";
@@ -15,16 +15,16 @@ const WRITE: &str = "service.write";
 /// Times that could be those of a site.
 #[derive(Clone, Copy)]
 struct Candidate<'s> {
-    source: &'s Source,
-    times: &'s Times,
+    source: &'s MeasurementSource,
+    times: &'s Latencies,
 }
 
-pub(super) fn write(sources: &[Source], writer: &mut Writer) {
+pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
     let mut by_location: BTreeMap<Option<String>, Vec<Candidate>> = BTreeMap::new();
     for source in sources {
-        for times in &source.measured.times {
-            let location_name = times.of.location_name.as_ref();
-            let location = location_name.map(|name| location(name, writer.aliases));
+        for times in &source.measurements.latencies {
+            let location_name = times.group.location_name.as_ref();
+            let location = location_name.map(|name| resolve_location(name, writer.aliases));
             by_location
                 .entry(location)
                 .or_default()
@@ -37,8 +37,12 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
         // better than those of all, and many samples better than few.
         candidates.sort_by_key(|Candidate { times, .. }| {
             let samples = times.values.count().unwrap_or(0.0) as u64;
-            let is_of_all = times.of.operation == Operation::Any;
-            (times.kind == TimeKind::Client, is_of_all, Reverse(samples))
+            let is_aggregate = times.group.operation == Operation::Any;
+            (
+                times.kind == TimeKind::Client,
+                is_aggregate,
+                Reverse(samples),
+            )
         });
         write_site(location.as_deref(), &candidates, writer);
     }
@@ -50,7 +54,7 @@ fn write_site(location: Option<&str>, candidates: &[Candidate], writer: &mut Wri
     let mut used = Vec::new();
     let mut unused = Vec::new();
     for candidate in candidates {
-        let assignments = candidate.take_keys(&mut free_keys);
+        let assignments = candidate.claim_keys(&mut free_keys);
         if assignments.is_empty() {
             unused.push(candidate);
         } else {
@@ -61,9 +65,9 @@ fn write_site(location: Option<&str>, candidates: &[Candidate], writer: &mut Wri
     if used.is_empty() {
         writer.line("");
     } else {
-        begin_table(location, writer);
+        start_table(location, writer);
     }
-    used.sort_by_key(|(candidate, _)| candidate.times.of.operation);
+    used.sort_by_key(|(candidate, _)| candidate.times.group.operation);
     for (candidate, assignments) in used {
         candidate.write_comments(location, writer);
         for assignment in assignments {
@@ -79,32 +83,32 @@ fn write_site(location: Option<&str>, candidates: &[Candidate], writer: &mut Wri
     }
 }
 
-fn begin_table(location: Option<&str>, writer: &mut Writer) {
+fn start_table(location: Option<&str>, writer: &mut Writer) {
     let Some(location) = location else {
-        writer.begin_table("namespace", "store");
+        writer.start_table("namespace", "store");
         return;
     };
 
-    writer.begin_table("site", location);
+    writer.start_table("site", location);
     writer.line(format!("at = {}", toml_string(location)));
-    writer.uses_location(location);
+    writer.record_location(location);
 }
 
 impl Candidate<'_> {
     /// Assigns the times to those of the free keys that they are about.
-    fn take_keys(&self, free_keys: &mut Vec<&str>) -> Vec<String> {
-        let own_keys: &[&str] = match self.times.of.operation {
+    fn claim_keys(&self, free_keys: &mut Vec<&str>) -> Vec<String> {
+        let matching_keys: &[&str] = match self.times.group.operation {
             Operation::Read => &[READ],
             Operation::Write => &[WRITE],
             Operation::Any => &[READ, WRITE],
         };
-        let network_time = self.source.measured.network_time;
+        let network_time = self.source.measurements.network_time;
         let values = self.times.values.minus(network_time.unwrap_or(0.0));
 
         let mut assignments = Vec::new();
-        for key in own_keys {
+        for key in matching_keys {
             if free_keys.contains(key)
-                && let Some(assignment) = values.assignment(key, Unit::Nanoseconds)
+                && let Some(assignment) = values.to_toml(key, Unit::Nanoseconds)
             {
                 free_keys.retain(|free| free != key);
                 assignments.push(assignment);
@@ -115,13 +119,13 @@ impl Candidate<'_> {
 
     /// `reads at fra.example, 100 samples: …`
     fn describe(&self, location: Option<&str>) -> String {
-        let mut subject = match self.times.of.operation {
+        let mut subject = match self.times.group.operation {
             Operation::Read => "reads",
             Operation::Write => "writes",
             Operation::Any => "all requests",
         }
         .to_owned();
-        if let Some(location_name) = &self.times.of.location_name
+        if let Some(location_name) = &self.times.group.location_name
             && Some(location_name.as_str()) != location
         {
             subject += &format!(" at {location_name}");
@@ -137,7 +141,7 @@ impl Candidate<'_> {
         if self.times.kind == TimeKind::Client {
             writer.comment("A client measured this, so it includes a round trip.");
         }
-        if let Some(nanos) = self.source.measured.network_time {
+        if let Some(nanos) = self.source.measurements.network_time {
             let time = Unit::Nanoseconds.format(nanos);
             writer.comment(format!("It is subtracted below: {time}."));
         }

@@ -56,7 +56,7 @@ impl<'p> Writer<'p> {
     }
 
     /// Begins a table such as `[client.FRA]`. If the name is taken, it gets a suffix.
-    pub(super) fn begin_table(&mut self, kind: &str, name: &str) {
+    pub(super) fn start_table(&mut self, kind: &str, name: &str) {
         let mut name = name.to_owned();
         while !self.tables.insert(format!("{kind}.{name}")) {
             name.push('_');
@@ -65,14 +65,14 @@ impl<'p> Writer<'p> {
     }
 
     /// Remembers that the text names this location.
-    pub(super) fn uses_location(&mut self, name: &str) {
+    pub(super) fn record_location(&mut self, name: &str) {
         self.locations.insert(name.to_owned());
     }
 
     /// The table that declares the locations that are not built in; empty without any.
-    pub(super) fn own_locations(&self) -> String {
-        let own = self.locations.iter().filter(|name| find(name).is_none());
-        let lines: String = own
+    pub(super) fn render_custom_locations(&self) -> String {
+        let custom_names = self.locations.iter().filter(|name| find(name).is_none());
+        let lines: String = custom_names
             .map(|name| format!("own.{} = {{}}\n", quoted(name)))
             .collect();
         if lines.is_empty() {

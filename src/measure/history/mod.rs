@@ -19,51 +19,51 @@ use rows::{Row, RowReader, Status};
 /// Limits the memory that a file can claim, to about 5 GB.
 const MAX_OPERATIONS: usize = 10_000_000;
 
-/// A client, a key or a value; `History::name` has its text.
+/// A client, a key or a value; `MeasuredHistory::name` has its text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub struct Name(pub(crate) u32);
+pub struct Symbol(pub(crate) u32);
 
-impl Name {
+impl Symbol {
     /// The value of a key before its first write and after a delete.
-    pub(crate) const EMPTY: Name = Name(0);
+    pub(crate) const EMPTY: Symbol = Symbol(0);
 }
 
 /// A row of a history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Record {
+pub struct MeasuredOp {
     /// Its line in the file, from 1. It identifies the operation.
     pub line: u64,
     /// The client whose session it belongs to.
-    pub client: Name,
+    pub client: Symbol,
     /// A read, a write or a delete.
     pub(crate) kind: OpKind,
     /// The key that it reads or changes.
-    pub key: Name,
+    pub key: Symbol,
     /// The value that it wrote or returned.
-    pub(crate) value: Name,
+    pub(crate) value: Symbol,
     /// Position of the value in the key's order of writes, if known; 0 is the initial value.
     pub(crate) version: Option<u64>,
     /// Start in nanoseconds.
     pub start: i64,
-    /// End in nanoseconds; [`Record::NEVER`] without a response.
+    /// End in nanoseconds; [`MeasuredOp::NEVER`] without a response.
     pub(crate) end: i64,
     /// Whether it is a read with a response, or a write that has not certainly failed.
     has_effect: bool,
 }
 
-impl Record {
+impl MeasuredOp {
     /// The end of an operation without a response. Such a write can take effect at any time after
     /// its start, or never.
     pub(crate) const NEVER: i64 = i64::MAX;
 
     /// Whether it is a write or a delete.
-    pub fn writes(&self) -> bool {
+    pub fn is_write(&self) -> bool {
         self.kind != OpKind::Read
     }
 
     /// Whether its client has received a successful response.
     pub fn has_succeeded(&self) -> bool {
-        self.end != Record::NEVER
+        self.end != MeasuredOp::NEVER
     }
 }
 
@@ -109,7 +109,7 @@ enum Problem {
 }
 
 impl Problem {
-    fn in_line(self, line: u64) -> HistoryError {
+    fn at_line(self, line: u64) -> HistoryError {
         HistoryError {
             line,
             problem: self,
@@ -139,7 +139,7 @@ enum SkipReason {
 
 impl SkipReason {
     /// Counts one more line.
-    fn count(self, skipped: &mut Option<SkippedRows>, line: u64) {
+    fn record(self, skipped: &mut Option<SkippedRows>, line: u64) {
         let skipped = skipped.get_or_insert(SkippedRows {
             reason: self,
             count: 0,
@@ -164,23 +164,23 @@ impl fmt::Display for SkippedRows {
 
 /// Operations of clients on keys.
 #[derive(Clone, Debug)]
-pub struct History {
+pub struct MeasuredHistory {
     /// All operations in order of their start.
-    pub operations: Vec<Record>,
+    pub operations: Vec<MeasuredOp>,
     /// The default hasher is random, so no file can make its names collide.
     names: IndexSet<String>,
     empty_lines: Option<SkippedRows>,
 }
 
-impl History {
+impl MeasuredHistory {
     /// Reads a table with the columns `client,op,key,value,start_ns,end_ns,ok` and optionally
     /// `version`, in any order. Each further line is one operation, or empty.
     ///
     /// # Errors
     /// A column is missing, a line is invalid, a version has two values or two writes, or there are
     /// more than ten million rows.
-    pub fn read(text: impl AsRef<[u8]>) -> Result<History, HistoryError> {
-        let mut history = History {
+    pub fn read(text: impl AsRef<[u8]>) -> Result<MeasuredHistory, HistoryError> {
+        let mut history = MeasuredHistory {
             operations: Vec::new(),
             names: IndexSet::from_iter([String::new()]),
             empty_lines: None,
@@ -190,13 +190,13 @@ impl History {
         let mut reader = RowReader::from_header(&mut lines)?;
         for (number, line) in lines {
             if line.trim_ascii().is_empty() {
-                SkipReason::Empty.count(&mut history.empty_lines, number);
+                SkipReason::Empty.record(&mut history.empty_lines, number);
                 continue;
             }
             reader
                 .read(line)
                 .and_then(|row| history.add(number, &row))
-                .map_err(|problem| problem.in_line(number))?;
+                .map_err(|problem| problem.at_line(number))?;
         }
 
         history.operations.sort_by_key(|operation| operation.start);
@@ -215,14 +215,14 @@ impl History {
         }
 
         let kind = OpKind::from(row.op.ok_or(Problem::Op)?);
-        let start = row.start_ns.filter(|&start| is_time(start));
+        let start = row.start_ns.filter(|&start| is_valid_timestamp(start));
         let start = start.ok_or(Problem::Start)?;
         let status = row.ok.ok_or(Problem::Status)?;
 
         let end = match (status, row.end_ns) {
-            (Status::Ok, Some(end)) if is_time(end) && end >= start => end,
+            (Status::Ok, Some(end)) if is_valid_timestamp(end) && end >= start => end,
             (Status::Ok, _) => return Err(Problem::End),
-            (Status::Fail | Status::Info, _) => Record::NEVER,
+            (Status::Fail | Status::Info, _) => MeasuredOp::NEVER,
         };
         let has_effect = match status {
             Status::Ok => true,
@@ -230,13 +230,13 @@ impl History {
             Status::Fail => false,
         };
 
-        let record = Record {
+        let record = MeasuredOp {
             line,
             client: self.intern(row.client),
             kind,
             key: self.intern(row.key),
             value: match kind {
-                OpKind::Delete => Name::EMPTY,
+                OpKind::Delete => Symbol::EMPTY,
                 _ => self.intern(row.value),
             },
             version: row.version,
@@ -248,12 +248,12 @@ impl History {
         Ok(())
     }
 
-    fn intern(&mut self, text: &str) -> Name {
+    fn intern(&mut self, text: &str) -> Symbol {
         let index = match self.names.get_index_of(text) {
             Some(index) => index,
             None => self.names.insert_full(text.to_owned()).0,
         };
-        Name(index as u32)
+        Symbol(index as u32)
     }
 
     /// The lines after the header that [`visibility`](crate::visibility()) does not use.
@@ -261,26 +261,26 @@ impl History {
         let mut unsuccessful = None;
         for operation in &self.operations {
             if !operation.has_succeeded() {
-                SkipReason::Unsuccessful.count(&mut unsuccessful, operation.line);
+                SkipReason::Unsuccessful.record(&mut unsuccessful, operation.line);
             }
         }
         unsuccessful.into_iter().chain(self.empty_lines).collect()
     }
 
     /// The text of a client, key or value of this history.
-    pub(crate) fn name(&self, name: Name) -> &str {
+    pub(crate) fn name(&self, name: Symbol) -> &str {
         &self.names[name.0 as usize]
     }
 
     /// The location of an operation. A simulated client is named population/location/user, that of
     /// a probe by its location.
-    pub(crate) fn location(&self, operation: &Record) -> &str {
+    pub(crate) fn location(&self, operation: &MeasuredOp) -> &str {
         let client = self.name(operation.client);
         client.split('/').nth(1).unwrap_or(client)
     }
 }
 
 /// The two extreme numbers stand for "before all operations" and "never".
-fn is_time(nanos: i64) -> bool {
-    i64::MIN < nanos && nanos < Record::NEVER
+fn is_valid_timestamp(nanos: i64) -> bool {
+    i64::MIN < nanos && nanos < MeasuredOp::NEVER
 }

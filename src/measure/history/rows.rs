@@ -15,7 +15,7 @@ pub(super) const MAX_LINE_BYTES: usize = 16 << 20;
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 const REQUIRED_COLUMNS: [&str; 7] = ["client", "op", "key", "value", "start_ns", "end_ns", "ok"];
-const VERSION: &str = "version";
+const VERSION_COLUMN: &str = "version";
 
 /// A row as it is written. A field with `invalid_option` is `None` if it cannot be parsed, so that
 /// the error can say what its column needs.
@@ -96,7 +96,7 @@ impl<'t> RowReader<'t> {
         // Spreadsheets can name the separator in a line of its own.
         let header = lines.find(|(number, line)| *number > 1 || !line.starts_with(b"sep="));
         let (number, header) = header.unwrap_or((1, b""));
-        RowReader::new(header).map_err(|problem| problem.in_line(number))
+        RowReader::new(header).map_err(|problem| problem.at_line(number))
     }
 
     fn new(header: &'t [u8]) -> Result<RowReader<'t>, Problem> {
@@ -119,9 +119,14 @@ impl<'t> RowReader<'t> {
             reader.columns.push_field(&name.trim().to_lowercase());
         }
 
-        for name in REQUIRED_COLUMNS.into_iter().chain([VERSION]) {
-            match reader.columns.iter().filter(|&own| own == name).count() {
-                0 if name != VERSION => return Err(Problem::MissingColumn(name)),
+        for name in REQUIRED_COLUMNS.into_iter().chain([VERSION_COLUMN]) {
+            match reader
+                .columns
+                .iter()
+                .filter(|&column| column == name)
+                .count()
+            {
+                0 if name != VERSION_COLUMN => return Err(Problem::MissingColumn(name)),
                 0 | 1 => {}
                 _ => return Err(Problem::RepeatedColumn(name)),
             }
@@ -134,7 +139,7 @@ impl<'t> RowReader<'t> {
         self.split(line)?;
 
         let columns = self.columns.len();
-        if self.fields.len() == columns - 1 && &self.columns[columns - 1] == VERSION {
+        if self.fields.len() == columns - 1 && &self.columns[columns - 1] == VERSION_COLUMN {
             self.fields.push_field("");
         }
         // Surplus fields are usually a second row, whose line end is lost.

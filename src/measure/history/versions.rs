@@ -2,24 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use super::{HistoryError, Name, Problem, Record};
+use super::{HistoryError, MeasuredOp, Problem, Symbol};
 
 /// For each key and version, the operation that gives it its value: its write, or else its first
 /// read.
-type Definitions = BTreeMap<(Name, u64), Definition>;
+type Definitions = BTreeMap<(Symbol, u64), Definition>;
 
 #[derive(Clone, Copy, Debug)]
 struct Definition {
-    value: Name,
+    value: Symbol,
     line: u64,
 }
 
 /// Checks that each version has at most one write and one value.
-pub(super) fn check(operations: &[Record]) -> Result<(), HistoryError> {
-    let effective = operations.iter().filter(|it| it.has_effect);
-    let writes = effective.clone().filter(|it| it.writes());
+pub(super) fn check(operations: &[MeasuredOp]) -> Result<(), HistoryError> {
+    let effective_ops = operations.iter().filter(|op| op.has_effect);
+    let writes = effective_ops.clone().filter(|op| op.is_write());
     // An empty read fits any version, because values can expire.
-    let reads = effective.filter(|it| !it.writes() && it.value != Name::EMPTY);
+    let reads = effective_ops.filter(|op| !op.is_write() && op.value != Symbol::EMPTY);
 
     let mut definitions = Definitions::new();
     for operation in writes.chain(reads) {
@@ -39,14 +39,14 @@ pub(super) fn check(operations: &[Record]) -> Result<(), HistoryError> {
                 version,
                 other_line,
             };
-            return Err(problem.in_line(operation.line));
+            return Err(problem.at_line(operation.line));
         }
-        if operation.writes() && operation.line != other_line {
+        if operation.is_write() && operation.line != other_line {
             let problem = Problem::TwoWrites {
                 version,
                 other_line,
             };
-            return Err(problem.in_line(operation.line));
+            return Err(problem.at_line(operation.line));
         }
     }
     Ok(())

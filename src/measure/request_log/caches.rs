@@ -6,8 +6,8 @@ use edgelag_model::case::MetricName;
 
 use super::RequestLog;
 use super::period::Period;
-use crate::measured::{Measured, Operation};
-use crate::observation::{Observation, plain_estimate, share_estimate};
+use crate::measurements::{Measurements, Operation};
+use crate::observation::{Observation, point_estimate, proportion_estimate};
 use crate::outcome::CacheStatus;
 
 #[derive(Default)]
@@ -17,13 +17,13 @@ struct Lookups {
 }
 
 /// Adds the hit ratio of each cache, and the rate of the reads that pass it.
-pub(super) fn add_hit_ratios(log: &RequestLog, period: &Period, measured: &mut Measured) {
+pub(super) fn add_hit_ratios(log: &RequestLog, period: &Period, measurements: &mut Measurements) {
     let mut by_location: BTreeMap<Option<&str>, Lookups> = BTreeMap::new();
     for entry in &log.entries {
         if entry.operation == Operation::Read
             && let Some(status) = entry.cache
         {
-            let lookups = by_location.entry(log.measured_at(entry)).or_default();
+            let lookups = by_location.entry(log.edge_location(entry)).or_default();
             lookups.reads += 1.0;
             if status == CacheStatus::Hit {
                 lookups.hits += 1.0;
@@ -36,21 +36,21 @@ pub(super) fn add_hit_ratios(log: &RequestLog, period: &Period, measured: &mut M
 
     let reads: f64 = by_location.values().map(|lookups| lookups.reads).sum();
     let hits: f64 = by_location.values().map(|lookups| lookups.hits).sum();
-    measured.note(format!(
+    measurements.add_note(format!(
         "a cache served {:.1}% of the reads; the rates include them, but service times do not",
         hits / reads * 100.0
     ));
 
     for (location_name, Lookups { reads, hits }) in by_location {
-        let ratio = share_estimate(hits / reads, Some(reads));
+        let ratio = proportion_estimate(hits / reads, Some(reads));
         let observation = Observation::for_reads(MetricName::HitRatio, location_name, ratio);
-        measured.observations.push(observation);
+        measurements.observations.push(observation);
 
         if period.seconds() > 0.0 {
-            let rate = plain_estimate((reads - hits) / period.seconds(), Some(reads));
+            let rate = point_estimate((reads - hits) / period.seconds(), Some(reads));
             let observation =
                 Observation::for_reads(MetricName::OriginRequests, location_name, rate);
-            measured.observations.push(observation);
+            measurements.observations.push(observation);
         }
     }
 }

@@ -11,7 +11,9 @@ use indexmap::IndexSet;
 use rustc_hash::FxHashMap;
 
 use crate::distribution::Distribution;
-use crate::measured::{Group, Measured, Operation, Purpose, RequestCounts, Traffic};
+use crate::measurements::{
+    Measurements, Operation, ReadPurpose, RequestCounts, RequestGroup, Traffic,
+};
 use crate::outcome::{CacheStatus, Outcome, OutcomeCounts};
 use crate::text::excerpt;
 use crate::text::number::rounded;
@@ -30,7 +32,7 @@ pub(crate) struct Request<Name> {
     /// The size of the response.
     pub(crate) bytes: Option<f64>,
     /// How long it took, in nanoseconds.
-    pub(crate) time: Option<f64>,
+    pub(crate) latency: Option<f64>,
     pub(crate) cache: Option<CacheStatus>,
 }
 
@@ -44,7 +46,7 @@ impl<Name> Request<Name> {
             location_name: None,
             key: None,
             bytes: None,
-            time: None,
+            latency: None,
             cache: None,
         }
     }
@@ -52,7 +54,7 @@ impl<Name> Request<Name> {
 
 /// Who has recorded the requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Recorder {
+pub(crate) enum LogOrigin {
     /// The store, or a server before it. Locations are those of its clients.
     Server,
     /// The edge locations of a CDN, which are the locations. A miss includes the way to the store.
@@ -66,53 +68,53 @@ type Entry = Request<usize>;
 /// Requests in any order.
 #[derive(Clone, Debug)]
 pub(crate) struct RequestLog {
-    recorder: Recorder,
-    shows_traffic: bool,
+    origin: LogOrigin,
+    reports_traffic: bool,
     entries: Vec<Entry>,
-    aliases: IndexSet<String>,
+    location_names: IndexSet<String>,
     keys: IndexSet<String>,
 }
 
 /// What makes two requests of different files the same one.
 #[derive(PartialEq, Eq, Hash)]
-struct Identity {
+struct DedupKey {
     at_bits: u64,
     operation: Operation,
     location_name: Option<usize>,
     key: Option<usize>,
-    time_bits: Option<u64>,
+    latency_bits: Option<u64>,
 }
 
 impl RequestLog {
-    pub(crate) fn new(recorder: Recorder) -> RequestLog {
+    pub(crate) fn new(origin: LogOrigin) -> RequestLog {
         RequestLog {
-            recorder,
-            shows_traffic: true,
+            origin,
+            reports_traffic: true,
             entries: Vec::new(),
-            aliases: IndexSet::new(),
+            location_names: IndexSet::new(),
             keys: IndexSet::new(),
         }
     }
 
     /// For a load generator that sends as fast as it is answered.
     pub(crate) fn without_traffic(mut self) -> RequestLog {
-        self.shows_traffic = false;
+        self.reports_traffic = false;
         self
     }
 
     pub(crate) fn add(&mut self, request: Request<&str>) {
         self.entries.push(Entry {
-            location_name: intern(&mut self.aliases, request.location_name),
+            location_name: intern(&mut self.location_names, request.location_name),
             key: intern(&mut self.keys, request.key),
             bytes: request.bytes,
-            time: request.time,
+            latency: request.latency,
             cache: request.cache,
             ..Entry::new(request.at, request.operation, request.outcome)
         });
     }
 
-    pub(crate) fn has_times(&self) -> bool {
-        self.entries.iter().any(|entry| entry.time.is_some())
+    pub(crate) fn has_latencies(&self) -> bool {
+        self.entries.iter().any(|entry| entry.latency.is_some())
     }
 
     /// Joins the files of one log, such as those of several days or servers. Returns how many
@@ -121,109 +123,113 @@ impl RequestLog {
     /// Two servers can log equal requests by chance. So they are only left out of a file that, in
     /// the time that it shares with earlier ones, is mostly a copy of them or contains most of
     /// them.
-    pub(crate) fn join(recorder: Recorder, parts: &[&RequestLog]) -> (RequestLog, Vec<usize>) {
-        const MIN_COPIED_SHARE: f64 = 0.8;
+    pub(crate) fn merge(origin: LogOrigin, parts: &[&RequestLog]) -> (RequestLog, Vec<usize>) {
+        const MIN_DUPLICATE_FRACTION: f64 = 0.8;
 
-        let compares_times = parts.iter().all(|part| part.has_times());
-        let mut whole = RequestLog::new(recorder);
-        let mut earlier: FxHashMap<Identity, usize> = FxHashMap::default();
-        let mut left_out = Vec::new();
+        let compare_latencies = parts.iter().all(|part| part.has_latencies());
+        let mut merged_log = RequestLog::new(origin);
+        let mut merged_counts: FxHashMap<DedupKey, usize> = FxHashMap::default();
+        let mut dropped_counts = Vec::new();
 
         for part in parts {
-            let entries = whole.adopt_names(part);
-            let mut seen: FxHashMap<Identity, usize> = FxHashMap::default();
+            let entries = merged_log.reintern_entries(part);
+            let mut part_counts: FxHashMap<DedupKey, usize> = FxHashMap::default();
             let mut new_entries = Vec::new();
             for entry in &entries {
-                let identity = entry.identity(compares_times);
-                let known = earlier.get(&identity).copied().unwrap_or(0);
-                let occurrences = seen.entry(identity).or_default();
+                let dedup_key = entry.dedup_key(compare_latencies);
+                let merged_count = merged_counts.get(&dedup_key).copied().unwrap_or(0);
+                let occurrences = part_counts.entry(dedup_key).or_default();
                 *occurrences += 1;
-                if *occurrences > known {
+                if *occurrences > merged_count {
                     new_entries.push(*entry);
                 }
             }
 
-            let repeated = entries.len() - new_entries.len();
-            let smaller = max_repeated(&entries, &whole.entries);
-            let is_copy = repeated as f64 >= MIN_COPIED_SHARE * smaller as f64;
-            left_out.push(if is_copy { repeated } else { 0 });
+            let duplicates = entries.len() - new_entries.len();
+            let possible_duplicates = max_duplicates(&entries, &merged_log.entries);
+            let is_copy = duplicates as f64 >= MIN_DUPLICATE_FRACTION * possible_duplicates as f64;
+            dropped_counts.push(if is_copy { duplicates } else { 0 });
 
             for entry in if is_copy { new_entries } else { entries } {
-                *earlier.entry(entry.identity(compares_times)).or_default() += 1;
-                whole.entries.push(entry);
+                *merged_counts
+                    .entry(entry.dedup_key(compare_latencies))
+                    .or_default() += 1;
+                merged_log.entries.push(entry);
             }
         }
-        (whole, left_out)
+        (merged_log, dropped_counts)
     }
 
     /// The entries of another log, with the indices that their names have in this one.
-    fn adopt_names(&mut self, other: &RequestLog) -> Vec<Entry> {
+    fn reintern_entries(&mut self, other: &RequestLog) -> Vec<Entry> {
         let mut entries = other.entries.clone();
         for entry in &mut entries {
-            entry.location_name = intern(&mut self.aliases, other.location_of(entry));
+            entry.location_name = intern(&mut self.location_names, other.location_name(entry));
             let key = entry.key.map(|key| other.keys[key].as_str());
             entry.key = intern(&mut self.keys, key);
         }
         entries
     }
 
-    pub(crate) fn recorder(&self) -> Recorder {
-        self.recorder
+    pub(crate) fn origin(&self) -> LogOrigin {
+        self.origin
     }
 
     /// Adds traffic, times, keys and sizes to what a file says besides its requests.
-    pub(crate) fn add_to(mut self, measured: &mut Measured, purpose: Purpose) {
+    pub(crate) fn add_to(mut self, measurements: &mut Measurements, purpose: ReadPurpose) {
         self.entries.sort_by(|a, b| a.at.total_cmp(&b.at));
-        let moments: Vec<f64> = self.entries.iter().map(|entry| entry.at).collect();
-        let Some(period) = Period::new(&moments) else {
+        let timestamps: Vec<f64> = self.entries.iter().map(|entry| entry.at).collect();
+        let Some(period) = Period::new(&timestamps) else {
             return;
         };
 
         let has_cache = self.entries.iter().any(|entry| entry.cache.is_some());
-        if self.shows_traffic && (purpose == Purpose::Calibration || has_cache) {
-            measured.warnings.extend(period.warnings(&moments));
-            measured.warnings.extend(self.describe_absences(&period));
+        if self.reports_traffic && (purpose == ReadPurpose::Calibration || has_cache) {
+            measurements.warnings.extend(period.warnings(&timestamps));
+            measurements
+                .warnings
+                .extend(self.describe_partial_coverage(&period));
         }
-        self.report_outcomes(measured, purpose);
-        caches::add_hit_ratios(&self, &period, measured);
+        self.report_outcomes(measurements, purpose);
+        caches::add_hit_ratios(&self, &period, measurements);
         match purpose {
-            Purpose::Calibration => times::add_service_times(&self, &period, measured),
-            Purpose::Validation => times::add_latencies(&self, measured),
+            ReadPurpose::Calibration => times::add_service_times(&self, &period, measurements),
+            ReadPurpose::Validation => times::add_latencies(&self, measurements),
         }
 
-        measured.traffic = self.shows_traffic.then(|| self.traffic(&period));
-        measured.key_uses = self.key_uses();
-        measured.sizes = self.sizes();
+        measurements.traffic = self.reports_traffic.then(|| self.traffic(&period));
+        measurements.key_access_counts = self.key_uses();
+        measurements.sizes = self.value_sizes();
     }
 
-    fn location_of(&self, entry: &Entry) -> Option<&str> {
+    fn location_name(&self, entry: &Entry) -> Option<&str> {
         entry
             .location_name
-            .map(|location_name| self.aliases[location_name].as_str())
+            .map(|location_name| self.location_names[location_name].as_str())
     }
 
     /// Where a request was measured, if the log has several such locations.
-    fn measured_at(&self, entry: &Entry) -> Option<&str> {
-        match self.recorder {
-            Recorder::Edge => self.location_of(entry),
-            Recorder::Server | Recorder::Client => None,
+    fn edge_location(&self, entry: &Entry) -> Option<&str> {
+        match self.origin {
+            LogOrigin::Edge => self.location_name(entry),
+            LogOrigin::Server | LogOrigin::Client => None,
         }
     }
 
-    fn report_outcomes(&self, measured: &mut Measured, purpose: Purpose) {
-        let mut by_group: BTreeMap<Group, OutcomeCounts> = BTreeMap::new();
+    fn report_outcomes(&self, measurements: &mut Measurements, purpose: ReadPurpose) {
+        let mut by_group: BTreeMap<RequestGroup, OutcomeCounts> = BTreeMap::new();
         for entry in &self.entries {
-            let group = Group::new(self.measured_at(entry), entry.operation);
+            let group = RequestGroup::new(self.edge_location(entry), entry.operation);
             by_group.entry(group).or_default().add(entry.outcome, 1.0);
         }
-        OutcomeCounts::report(&by_group, measured, purpose);
+        OutcomeCounts::report(&by_group, measurements, purpose);
     }
 
     fn traffic(&self, period: &Period) -> Traffic {
         let recorded_hours = period.recorded_hours();
         let mut by_location: BTreeMap<Option<&str>, RequestCounts> = BTreeMap::new();
         for entry in &self.entries {
-            let counts = by_location.entry(self.location_of(entry)).or_default();
+            let counts = by_location.entry(self.location_name(entry)).or_default();
             counts.add(entry.operation, 1.0);
 
             if let Some(recorded_hours) = &recorded_hours {
@@ -233,7 +239,7 @@ impl RequestLog {
             }
         }
 
-        let mut traffic = Traffic::during(period.seconds());
+        let mut traffic = Traffic::for_period(period.seconds());
         for (location_name, counts) in by_location {
             traffic
                 .by_location
@@ -244,15 +250,15 @@ impl RequestLog {
 
     /// All rates are means over the whole period, which is wrong for a location whose files cover
     /// only a part of it. The log cannot tell that from users who come and go.
-    fn describe_absences(&self, period: &Period) -> Option<String> {
+    fn describe_partial_coverage(&self, period: &Period) -> Option<String> {
         /// Smaller senders are single users.
-        const MIN_SHARE_OF_REQUESTS: f64 = 0.05;
-        const MIN_SHARE_OF_TIME: f64 = 0.8;
+        const MIN_REQUEST_FRACTION: f64 = 0.05;
+        const MIN_TIME_COVERAGE: f64 = 0.8;
 
-        let mut moments_by_location: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
+        let mut timestamps_by_location: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
         for entry in &self.entries {
-            if let Some(location_name) = self.location_of(entry) {
-                moments_by_location
+            if let Some(location_name) = self.location_name(entry) {
+                timestamps_by_location
                     .entry(location_name)
                     .or_default()
                     .push(entry.at);
@@ -260,15 +266,15 @@ impl RequestLog {
         }
 
         let mut rates = Vec::new();
-        for (location_name, moments) in moments_by_location {
-            let requests = moments.len() as f64;
-            if moments.len() < MIN_REQUESTS_FOR_RATES
-                || requests < MIN_SHARE_OF_REQUESTS * self.entries.len() as f64
+        for (location_name, timestamps) in timestamps_by_location {
+            let requests = timestamps.len() as f64;
+            if timestamps.len() < MIN_REQUESTS_FOR_RATES
+                || requests < MIN_REQUEST_FRACTION * self.entries.len() as f64
             {
                 continue;
             }
-            let seconds = Period::new(&moments)?.seconds();
-            if seconds > 0.0 && seconds < MIN_SHARE_OF_TIME * period.seconds() {
+            let seconds = Period::new(&timestamps)?.seconds();
+            if seconds > 0.0 && seconds < MIN_TIME_COVERAGE * period.seconds() {
                 rates.push(format!(
                     "{} has {}/s instead of {}/s",
                     excerpt(location_name),
@@ -297,47 +303,55 @@ impl RequestLog {
     }
 
     /// Only the response to a read contains a value.
-    fn sizes(&self) -> Option<Distribution> {
+    fn value_sizes(&self) -> Option<Distribution> {
         let sizes = self
             .entries
             .iter()
             .filter(|entry| entry.operation != Operation::Write)
-            .filter(|entry| entry.outcome == Outcome::Answered)
+            .filter(|entry| entry.outcome == Outcome::Succeeded)
             .filter_map(|entry| entry.bytes);
         Distribution::from_samples(sizes.filter(|&bytes| bytes > 0.0))
     }
 }
 
 impl Entry {
-    fn identity(&self, with_time: bool) -> Identity {
-        let time = if with_time { self.time } else { None };
-        Identity {
+    fn dedup_key(&self, include_latency: bool) -> DedupKey {
+        let latency = if include_latency { self.latency } else { None };
+        DedupKey {
             at_bits: self.at.to_bits(),
             operation: self.operation,
             location_name: self.location_name,
             key: self.key,
-            time_bits: time.map(f64::to_bits),
+            latency_bits: latency.map(f64::to_bits),
         }
     }
 }
 
 /// How many requests two logs can share: those of the one with fewer in the time that both cover.
-fn max_repeated(a: &[Entry], b: &[Entry]) -> usize {
-    let first = |log: &[Entry]| log.iter().map(|it| it.at).fold(f64::INFINITY, f64::min);
-    let last = |log: &[Entry]| log.iter().map(|it| it.at).fold(0.0, f64::max);
-    let shared = first(a).max(first(b))..=last(a).min(last(b));
+fn max_duplicates(a: &[Entry], b: &[Entry]) -> usize {
+    let first = |log: &[Entry]| {
+        log.iter()
+            .map(|entry| entry.at)
+            .fold(f64::INFINITY, f64::min)
+    };
+    let last = |log: &[Entry]| log.iter().map(|entry| entry.at).fold(0.0, f64::max);
+    let overlap = first(a).max(first(b))..=last(a).min(last(b));
 
     // One file of a log ends in the second in which the next one begins, which shows no copy.
-    if shared.start() >= shared.end() {
+    if overlap.start() >= overlap.end() {
         return a.len().min(b.len());
     }
-    let count = |log: &[Entry]| log.iter().filter(|it| shared.contains(&it.at)).count();
+    let count = |log: &[Entry]| {
+        log.iter()
+            .filter(|entry| overlap.contains(&entry.at))
+            .count()
+    };
     count(a).min(count(b))
 }
 
 /// The index of a name, which is added if it is new. An empty name is none.
 fn intern(names: &mut IndexSet<String>, name: Option<&str>) -> Option<usize> {
     let name = name.filter(|name| !name.is_empty())?;
-    let known = names.get_index_of(name);
-    Some(known.unwrap_or_else(|| names.insert_full(name.to_owned()).0))
+    let existing_index = names.get_index_of(name);
+    Some(existing_index.unwrap_or_else(|| names.insert_full(name.to_owned()).0))
 }

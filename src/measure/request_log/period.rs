@@ -15,12 +15,12 @@ const DAY: f64 = 86_400.0;
 /// With fewer requests, any gap can be chance.
 const MIN_REQUESTS_FOR_GAPS: usize = 20;
 /// A gap is left out if it is more than this share of the time that remains,
-const MIN_GAP_SHARE: f64 = 0.1;
+const MIN_GAP_FRACTION: f64 = 0.1;
 /// and this many times the mean time between requests. A Poisson process has one such gap in 500
 /// million.
 const MIN_GAP_IN_MEANS: f64 = 20.0;
 /// Shorter pauses, in seconds, are those of any server, and of a load generator that starts.
-const MIN_PAUSE: f64 = 2.0;
+const MIN_PAUSE_SECONDS: f64 = 2.0;
 /// With fewer requests, any change of the rate can be chance.
 pub(super) const MIN_REQUESTS_FOR_RATES: usize = 100;
 
@@ -31,12 +31,12 @@ pub(super) fn hour_of_day(at: f64) -> usize {
 /// The segments of a log between its gaps, in seconds.
 pub(super) struct Period {
     /// In ascending order; at least one.
-    stretches: Vec<Stretch>,
+    segments: Vec<Segment>,
     /// 1 if times are whole seconds, each of which stands for all of that second; otherwise 0.
     resolution: f64,
 }
 
-struct Stretch {
+struct Segment {
     time: Range<f64>,
     /// The length of all earlier segments.
     recorded_before: f64,
@@ -44,21 +44,21 @@ struct Stretch {
 
 impl Period {
     /// The period of requests at these ascending times; `None` without any.
-    pub(super) fn new(moments: &[f64]) -> Option<Period> {
-        moments.first()?;
-        let is_in_whole_seconds = moments.iter().all(|at| at.fract() == 0.0);
+    pub(super) fn new(timestamps: &[f64]) -> Option<Period> {
+        timestamps.first()?;
+        let is_in_whole_seconds = timestamps.iter().all(|at| at.fract() == 0.0);
         let resolution = if is_in_whole_seconds { 1.0 } else { 0.0 };
 
-        let mut ends = requests_after_gaps(moments, resolution);
-        ends.push(moments.len());
+        let mut ends = find_gaps(timestamps, resolution);
+        ends.push(timestamps.len());
 
-        let mut stretches = Vec::new();
+        let mut segments = Vec::new();
         let mut first = 0;
         let mut recorded_before = 0.0;
         for end in ends {
-            let time = moments[first]..moments[end - 1] + resolution;
+            let time = timestamps[first]..timestamps[end - 1] + resolution;
             let length = time.end - time.start;
-            stretches.push(Stretch {
+            segments.push(Segment {
                 time,
                 recorded_before,
             });
@@ -66,83 +66,85 @@ impl Period {
             first = end;
         }
         Some(Period {
-            stretches,
+            segments,
             resolution,
         })
     }
 
     /// Its length without the gaps. It is 0 if all requests came at one instant.
     pub(super) fn seconds(&self) -> f64 {
-        self.recorded_until(self.last().time.end)
+        self.recorded_until(self.last_segment().time.end)
     }
 
     /// The recorded seconds before a request.
     pub(super) fn recorded_until(&self, at: f64) -> f64 {
-        let begun = self.stretches.partition_point(|one| one.time.start <= at);
-        let stretch = &self.stretches[begun.saturating_sub(1)];
-        stretch.recorded_before + (at - stretch.time.start)
+        let started_count = self
+            .segments
+            .partition_point(|segment| segment.time.start <= at);
+        let segment = &self.segments[started_count.saturating_sub(1)];
+        segment.recorded_before + (at - segment.time.start)
     }
 
-    fn last(&self) -> &Stretch {
-        &self.stretches[self.stretches.len() - 1]
+    fn last_segment(&self) -> &Segment {
+        &self.segments[self.segments.len() - 1]
     }
 
     /// How often each hour of the day in UTC was recorded; `None` unless at least half of each was.
     pub(super) fn recorded_hours(&self) -> Option<[f64; HOURS_PER_DAY]> {
         let mut hours = [0.0; HOURS_PER_DAY];
-        for (hour, recorded) in hours.iter_mut().enumerate() {
-            for stretch in &self.stretches {
-                *recorded += hours_since_1970(hour, stretch.time.end)
-                    - hours_since_1970(hour, stretch.time.start);
+        for (hour, coverage) in hours.iter_mut().enumerate() {
+            for segment in &self.segments {
+                *coverage += hour_occurrences(hour, segment.time.end)
+                    - hour_occurrences(hour, segment.time.start);
             }
         }
         hours.iter().all(|&hours| hours >= 0.5).then_some(hours)
     }
 
     /// What makes the mean rate of these requests misleading.
-    pub(super) fn warnings(&self, moments: &[f64]) -> impl Iterator<Item = String> + use<> {
-        let about_gaps = self.describe_gaps(moments.len());
-        let about_peak = self.describe_peak(moments);
-        let about_rate = about_peak.or_else(|| self.describe_bursts(moments));
-        about_gaps.into_iter().chain(about_rate)
+    pub(super) fn warnings(&self, timestamps: &[f64]) -> impl Iterator<Item = String> + use<> {
+        let gap_warning = self.describe_gaps(timestamps.len());
+        let peak_warning = self.describe_peak(timestamps);
+        let rate_warning = peak_warning.or_else(|| self.describe_bursts(timestamps));
+        gap_warning.into_iter().chain(rate_warning)
     }
 
     fn describe_gaps(&self, requests: usize) -> Option<String> {
-        let gaps = self.stretches.len() - 1;
+        let gaps = self.segments.len() - 1;
         if gaps == 0 {
             return None;
         }
 
-        let with_gaps = self.last().time.end - self.stretches[0].time.start;
+        let total_span = self.last_segment().time.end - self.segments[0].time.start;
         Some(format!(
             "the log has {} without requests, {} in all, which the rates exclude: {}/s instead \
              of {}/s",
             pluralize(gaps, "gap"),
-            Duration::from_nanos_f64((with_gaps - self.seconds()).round() * 1e9),
+            Duration::from_nanos_f64((total_span - self.seconds()).round() * 1e9),
             rounded(requests as f64 / self.seconds()),
-            rounded(requests as f64 / with_gaps)
+            rounded(requests as f64 / total_span)
         ))
     }
 
     /// Compares the mean rate with that of the shortest time that has half of the requests.
-    fn describe_peak(&self, moments: &[f64]) -> Option<String> {
+    fn describe_peak(&self, timestamps: &[f64]) -> Option<String> {
         const MIN_EXCESS: f64 = 0.1;
         /// The rate of such a half varies by chance, by less than this over √requests.
-        const CHANCE: f64 = 4.0;
+        const NOISE_FACTOR: f64 = 4.0;
 
-        if moments.len() < MIN_REQUESTS_FOR_RATES {
+        if timestamps.len() < MIN_REQUESTS_FOR_RATES {
             return None;
         }
-        let half = moments.len() / 2;
+        let half = timestamps.len() / 2;
         let mut shortest = f64::INFINITY;
-        for (&first, &last) in moments.iter().zip(&moments[half..]) {
+        for (&first, &last) in timestamps.iter().zip(&timestamps[half..]) {
             shortest = shortest.min(self.recorded_until(last) - self.recorded_until(first));
         }
 
-        let requests = moments.len() as f64;
+        let requests = timestamps.len() as f64;
         let mean_rate = requests / self.seconds();
         let peak_rate = half as f64 / (shortest + self.resolution);
-        let is_uneven = peak_rate > mean_rate * (1.0 + MIN_EXCESS + CHANCE / requests.sqrt());
+        let is_uneven = peak_rate > mean_rate * (1.0 + MIN_EXCESS + NOISE_FACTOR / requests.sqrt());
         if !is_uneven {
             return None;
         }
@@ -154,20 +156,20 @@ impl Period {
     }
 
     /// Many pauses, each too short for a gap, can still take most of the time.
-    fn describe_bursts(&self, moments: &[f64]) -> Option<String> {
+    fn describe_bursts(&self, timestamps: &[f64]) -> Option<String> {
         /// A Poisson process spends 0.05% of its time in such pauses.
         const MIN_PAUSE_IN_MEANS: f64 = 10.0;
-        const MIN_IDLE_SHARE: f64 = 0.25;
+        const MIN_IDLE_FRACTION: f64 = 0.25;
 
-        if moments.len() < MIN_REQUESTS_FOR_RATES {
+        if timestamps.len() < MIN_REQUESTS_FOR_RATES {
             return None;
         }
-        let requests = moments.len() as f64;
-        let min_pause = MIN_PAUSE.max(MIN_PAUSE_IN_MEANS * self.seconds() / requests);
+        let requests = timestamps.len() as f64;
+        let min_pause = MIN_PAUSE_SECONDS.max(MIN_PAUSE_IN_MEANS * self.seconds() / requests);
 
         let mut pauses = 0;
         let mut idle = 0.0;
-        for (&before, &after) in moments.iter().zip(&moments[1..]) {
+        for (&before, &after) in timestamps.iter().zip(&timestamps[1..]) {
             let pause = self.recorded_until(after) - self.recorded_until(before) - self.resolution;
             if pause > min_pause {
                 pauses += 1;
@@ -176,7 +178,7 @@ impl Period {
         }
 
         let busy = self.seconds() - idle;
-        if idle < MIN_IDLE_SHARE * self.seconds() || busy <= 0.0 {
+        if idle < MIN_IDLE_FRACTION * self.seconds() || busy <= 0.0 {
             return None;
         }
         Some(format!(
@@ -189,28 +191,28 @@ impl Period {
 }
 
 /// The indices of the first request after each gap, in ascending order.
-fn requests_after_gaps(moments: &[f64], resolution: f64) -> Vec<usize> {
-    if moments.len() < MIN_REQUESTS_FOR_GAPS {
+fn find_gaps(timestamps: &[f64], resolution: f64) -> Vec<usize> {
+    if timestamps.len() < MIN_REQUESTS_FOR_GAPS {
         return Vec::new();
     }
-    let pause_before = |at: usize| moments[at] - moments[at - 1] - resolution;
+    let pause_before = |index: usize| timestamps[index] - timestamps[index - 1] - resolution;
 
-    let mut candidates: Vec<usize> = (1..moments.len())
-        .filter(|&at| pause_before(at) > MIN_PAUSE)
+    let mut candidates: Vec<usize> = (1..timestamps.len())
+        .filter(|&index| pause_before(index) > MIN_PAUSE_SECONDS)
         .collect();
     candidates.sort_by(|&a, &b| pause_before(b).total_cmp(&pause_before(a)));
 
-    let mut remaining = moments[moments.len() - 1] - moments[0] + resolution;
+    let mut remaining = timestamps[timestamps.len() - 1] - timestamps[0] + resolution;
     let mut gaps = Vec::new();
-    for at in candidates {
-        let pause = pause_before(at);
-        let mean_pause = (remaining - pause) / moments.len() as f64;
-        let is_gap = pause > MIN_GAP_SHARE * remaining && pause > MIN_GAP_IN_MEANS * mean_pause;
+    for index in candidates {
+        let pause = pause_before(index);
+        let mean_pause = (remaining - pause) / timestamps.len() as f64;
+        let is_gap = pause > MIN_GAP_FRACTION * remaining && pause > MIN_GAP_IN_MEANS * mean_pause;
         if !is_gap || mean_pause <= 0.0 {
             break;
         }
         remaining -= pause;
-        gaps.push(at);
+        gaps.push(index);
     }
 
     gaps.sort_unstable();
@@ -218,7 +220,7 @@ fn requests_after_gaps(moments: &[f64], resolution: f64) -> Vec<usize> {
 }
 
 /// How often an hour of the day has passed until a time.
-fn hours_since_1970(hour: usize, at: f64) -> f64 {
+fn hour_occurrences(hour: usize, at: f64) -> f64 {
     let today = (at % DAY) / HOUR - hour as f64;
     (at / DAY).floor() + today.clamp(0.0, 1.0)
 }

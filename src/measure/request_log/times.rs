@@ -3,82 +3,86 @@
 use std::collections::BTreeMap;
 
 use super::period::Period;
-use super::{Entry, Recorder, RequestLog, warm_up};
+use super::{Entry, LogOrigin, RequestLog, warm_up};
 use crate::distribution::Distribution;
-use crate::measured::{Group, Measured, TimeKind};
+use crate::measurements::{Measurements, RequestGroup, TimeKind};
 use crate::outcome::{CacheStatus, Outcome};
 use crate::text::number::median;
 
 /// A median of fewer times says little.
-const MIN_TIMES_FOR_MEDIAN: usize = 40;
+const MIN_SAMPLES_FOR_MEDIAN: usize = 40;
 
 /// An answered request with its time in nanoseconds.
 #[derive(Clone, Copy)]
-struct Timed<'l> {
+struct TimedRequest<'l> {
     entry: &'l Entry,
-    time: f64,
+    latency: f64,
 }
 
 /// Adds the times of all answered requests, by where they were measured.
-pub(super) fn add_latencies(log: &RequestLog, measured: &mut Measured) {
-    let answered = log.entries.iter().filter(|entry| is_answered(entry));
-    let requests = with_times(answered, measured);
-    add_by_group(log, &requests, measured, |entry| {
-        Group::new(log.measured_at(entry), entry.operation)
+pub(super) fn add_latencies(log: &RequestLog, measurements: &mut Measurements) {
+    let successes = log.entries.iter().filter(|entry| is_successful(entry));
+    let requests = timed_requests(successes, measurements);
+    add_by_group(log, &requests, measurements, |entry| {
+        RequestGroup::new(log.edge_location(entry), entry.operation)
     });
 }
 
 /// Adds the times of the requests that show how long the store needs.
-pub(super) fn add_service_times(log: &RequestLog, period: &Period, measured: &mut Measured) {
-    let at_store = log
+pub(super) fn add_service_times(
+    log: &RequestLog,
+    period: &Period,
+    measurements: &mut Measurements,
+) {
+    let store_entries = log
         .entries
         .iter()
-        .filter(|entry| is_answered(entry) && entry.cache != Some(CacheStatus::Hit));
-    let mut requests = with_times(at_store, measured);
+        .filter(|entry| is_successful(entry) && entry.cache != Some(CacheStatus::Hit));
+    let mut requests = timed_requests(store_entries, measurements);
 
-    if log.recorder == Recorder::Client && is_saturated(&requests) {
-        measured.warn(format!(
+    if log.origin == LogOrigin::Client && is_saturated(&requests) {
+        measurements.warn(format!(
             "the server was saturated: after the first requests, all had to wait. Their times are \
              excluded. It serves {:.0}/s; measure again with fewer workers",
             log.entries.len() as f64 / period.seconds()
         ));
         return;
     }
-    if log.recorder == Recorder::Edge && !requests.is_empty() {
-        keep_nearest_edge(log, &mut requests, measured);
+    if log.origin == LogOrigin::Edge && !requests.is_empty() {
+        keep_nearest_edge(log, &mut requests, measurements);
     }
     if let Some(seconds) = warm_up_seconds(&requests, period) {
-        measured.warn(warm_up::warning(seconds));
+        measurements.warn(warm_up::warning(seconds));
         requests.retain(|request| period.recorded_until(request.entry.at) >= seconds);
     }
 
-    add_by_group(log, &requests, measured, |entry| {
-        Group::anywhere(entry.operation)
+    add_by_group(log, &requests, measurements, |entry| {
+        RequestGroup::without_location(entry.operation)
     });
 }
 
-fn is_answered(entry: &Entry) -> bool {
-    entry.outcome == Outcome::Answered
+fn is_successful(entry: &Entry) -> bool {
+    entry.outcome == Outcome::Succeeded
 }
 
 /// The requests that have a time. Warns if only a part of them has.
-fn with_times<'l>(
+fn timed_requests<'l>(
     entries: impl Iterator<Item = &'l Entry>,
-    measured: &mut Measured,
-) -> Vec<Timed<'l>> {
+    measurements: &mut Measurements,
+) -> Vec<TimedRequest<'l>> {
     let mut requests = Vec::new();
-    let mut without_time = 0;
+    let mut untimed_count = 0;
     for entry in entries {
-        match entry.time {
-            Some(time) => requests.push(Timed { entry, time }),
-            None => without_time += 1,
+        match entry.latency {
+            Some(latency) => requests.push(TimedRequest { entry, latency }),
+            None => untimed_count += 1,
         }
     }
 
-    if without_time > 0 && !requests.is_empty() {
-        measured.leave_out(format!(
-            "{without_time} of {} successful requests have no time",
-            without_time + requests.len()
+    if untimed_count > 0 && !requests.is_empty() {
+        measurements.record_omission(format!(
+            "{untimed_count} of {} successful requests have no time",
+            untimed_count + requests.len()
         ));
     }
     requests
@@ -86,88 +90,92 @@ fn with_times<'l>(
 
 fn add_by_group(
     log: &RequestLog,
-    requests: &[Timed],
-    measured: &mut Measured,
-    group_of: impl Fn(&Entry) -> Group,
+    requests: &[TimedRequest],
+    measurements: &mut Measurements,
+    group_for: impl Fn(&Entry) -> RequestGroup,
 ) {
-    let mut by_group: BTreeMap<Group, Vec<f64>> = BTreeMap::new();
+    let mut by_group: BTreeMap<RequestGroup, Vec<f64>> = BTreeMap::new();
     for request in requests {
-        let times = by_group.entry(group_of(request.entry)).or_default();
-        times.push(request.time);
+        let latencies = by_group.entry(group_for(request.entry)).or_default();
+        latencies.push(request.latency);
     }
 
-    let kind = match log.recorder {
-        Recorder::Server => TimeKind::Service,
-        Recorder::Edge | Recorder::Client => TimeKind::Client,
+    let kind = match log.origin {
+        LogOrigin::Server => TimeKind::Service,
+        LogOrigin::Edge | LogOrigin::Client => TimeKind::Client,
     };
-    for (group, times) in by_group {
-        measured.add_times(kind, group, Distribution::from_samples(times));
+    for (group, latencies) in by_group {
+        measurements.add_latencies(kind, group, Distribution::from_samples(latencies));
     }
 }
 
 /// A miss contains the round trip to the store, which a simulation adds again. It is shortest at
 /// the edge whose misses are fastest.
-fn keep_nearest_edge(log: &RequestLog, requests: &mut Vec<Timed>, measured: &mut Measured) {
+fn keep_nearest_edge(
+    log: &RequestLog,
+    requests: &mut Vec<TimedRequest>,
+    measurements: &mut Measurements,
+) {
     let mut by_location: BTreeMap<usize, Vec<f64>> = BTreeMap::new();
     for request in &*requests {
         if let Some(location_name) = request.entry.location_name {
             by_location
                 .entry(location_name)
                 .or_default()
-                .push(request.time);
+                .push(request.latency);
         }
     }
 
     let nearest = by_location
         .into_iter()
-        .filter(|(_, times)| times.len() >= MIN_TIMES_FOR_MEDIAN)
-        .filter_map(|(location_name, times)| Some((location_name, median(times)?)))
+        .filter(|(_, latencies)| latencies.len() >= MIN_SAMPLES_FOR_MEDIAN)
+        .filter_map(|(location_name, latencies)| Some((location_name, median(latencies)?)))
         .min_by(|(_, a), (_, b)| a.total_cmp(b));
     let Some((location_name, _)) = nearest else {
-        measured.warn("service times are inflated by the round trip from the edge");
+        measurements.warn("service times are inflated by the round trip from the edge");
         return;
     };
 
     requests.retain(|request| request.entry.location_name == Some(location_name));
-    measured.warn(format!(
+    measurements.warn(format!(
         "service times come from misses at {}, where they are fastest; they are inflated by the \
          round trip from there",
-        log.aliases[location_name]
+        log.location_names[location_name]
     ));
 }
 
 /// A closed loop fills the queue of a slow server and keeps it filled, so that hardly any later
 /// request is as fast as the first ones.
-fn is_saturated(requests: &[Timed]) -> bool {
+fn is_saturated(requests: &[TimedRequest]) -> bool {
     const FIRST_REQUESTS: usize = 10;
     const MIN_SLOWDOWN: f64 = 4.0;
 
-    if requests.len() < MIN_TIMES_FOR_MEDIAN {
+    if requests.len() < MIN_SAMPLES_FOR_MEDIAN {
         return false;
     }
-    let first = first_percentile(&requests[..FIRST_REQUESTS]);
-    let later = first_percentile(&requests[requests.len() / 2..]);
-    later > MIN_SLOWDOWN * first
+    let initial_p1 = p1_latency(&requests[..FIRST_REQUESTS]);
+    let steady_p1 = p1_latency(&requests[requests.len() / 2..]);
+    steady_p1 > MIN_SLOWDOWN * initial_p1
 }
 
-fn first_percentile(requests: &[Timed]) -> f64 {
-    let mut times: Vec<f64> = requests.iter().map(|request| request.time).collect();
-    times.sort_by(f64::total_cmp);
-    times[times.len() / 100]
+fn p1_latency(requests: &[TimedRequest]) -> f64 {
+    let mut latencies: Vec<f64> = requests.iter().map(|request| request.latency).collect();
+    latencies.sort_by(f64::total_cmp);
+    latencies[latencies.len() / 100]
 }
 
 /// How long the first requests were slower than the rest; `None` if they were not.
-fn warm_up_seconds(requests: &[Timed], period: &Period) -> Option<f64> {
+fn warm_up_seconds(requests: &[TimedRequest], period: &Period) -> Option<f64> {
     const MAX_WINDOWS: usize = 24;
 
-    let windows = (requests.len() / MIN_TIMES_FOR_MEDIAN).min(MAX_WINDOWS);
+    let windows = (requests.len() / MIN_SAMPLES_FOR_MEDIAN).min(MAX_WINDOWS);
     let last_window = windows.checked_sub(1)?;
     let window_seconds = period.seconds() / windows as f64;
 
     let mut by_window = vec![Vec::new(); windows];
     for request in requests {
         let window = period.recorded_until(request.entry.at) / window_seconds;
-        by_window[(window as usize).min(last_window)].push(request.time);
+        by_window[(window as usize).min(last_window)].push(request.latency);
     }
     let medians: Vec<Option<f64>> = by_window.into_iter().map(median).collect();
     let slow_seconds = warm_up::slow_windows(&medians) as f64 * window_seconds;

@@ -9,14 +9,14 @@ const MIN_SLOWDOWN: f64 = 1.5;
 /// its median time, or `None` without requests.
 pub(crate) fn slow_windows(medians: &[Option<f64>]) -> usize {
     let (first_half, second_half) = medians.split_at(medians.len() / 2);
-    let usual = median(second_half.iter().flatten().copied().collect());
-    let Some(usual) = usual.filter(|&usual| usual > 0.0) else {
+    let baseline = median(second_half.iter().flatten().copied().collect());
+    let Some(baseline) = baseline.filter(|&baseline| baseline > 0.0) else {
         return 0;
     };
 
     first_half
         .iter()
-        .take_while(|window| window.is_some_and(|time| time > MIN_SLOWDOWN * usual))
+        .take_while(|window| window.is_some_and(|time| time > MIN_SLOWDOWN * baseline))
         .count()
 }
 

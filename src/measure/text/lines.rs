@@ -8,7 +8,7 @@ use super::excerpt;
 
 /// Why a line adds nothing to the measurements.
 #[derive(Debug)]
-pub(crate) enum Skip {
+pub(crate) enum SkipReason {
     /// The line is understood, and has nothing that edgelag needs. The text says what such lines
     /// are: `other metrics`.
     Unneeded(&'static str),
@@ -16,14 +16,14 @@ pub(crate) enum Skip {
     Unreadable(String),
 }
 
-impl Skip {
-    pub(crate) fn unreadable(reason: impl fmt::Display) -> Skip {
-        Skip::Unreadable(reason.to_string())
+impl SkipReason {
+    pub(crate) fn unreadable(reason: impl fmt::Display) -> SkipReason {
+        SkipReason::Unreadable(reason.to_string())
     }
 
     /// A field is not what the format has there, such as `a date`.
-    pub(crate) fn invalid(field: &str, expected: &str) -> Skip {
-        Skip::Unreadable(format!("`{}` is not {expected}", excerpt(field)))
+    pub(crate) fn invalid(field: &str, expected: &str) -> SkipReason {
+        SkipReason::Unreadable(format!("`{}` is not {expected}", excerpt(field)))
     }
 }
 
@@ -32,8 +32,8 @@ impl Skip {
 struct SkippedLines {
     count: usize,
     /// The number of the first one, from 1.
-    first_number: usize,
-    first_text: String,
+    first_line_number: usize,
+    first_excerpt: String,
     /// Why the first one was skipped.
     reason: String,
 }
@@ -78,7 +78,7 @@ impl LineCount {
 
     /// The share of the unreadable lines among all that can have measurements. Empty and unneeded
     /// lines do not dilute it.
-    pub(crate) fn unreadable_share(&self) -> f64 {
+    pub(crate) fn unreadable_fraction(&self) -> f64 {
         self.unreadable() as f64 / (self.read + self.unreadable()).max(1) as f64
     }
 
@@ -98,8 +98,8 @@ impl LineCount {
             "{} of {} cannot be read; in line {} (`{}`), {}",
             lines.count,
             pluralize(self.total(), "line"),
-            lines.first_number,
-            lines.first_text,
+            lines.first_line_number,
+            lines.first_excerpt,
             lines.reason
         ))
     }
@@ -111,26 +111,26 @@ impl LineCount {
                 "skipped {} with {}, such as line {}: `{}`",
                 pluralize(lines.count, "line"),
                 lines.reason,
-                lines.first_number,
-                lines.first_text
+                lines.first_line_number,
+                lines.first_excerpt
             )
         })
     }
 
-    fn skip(&mut self, number: usize, line: &str, skip: Skip) {
+    fn skip(&mut self, number: usize, line: &str, skip: SkipReason) {
         let first = |reason| SkippedLines {
             count: 1,
-            first_number: number,
-            first_text: excerpt(line),
+            first_line_number: number,
+            first_excerpt: excerpt(line),
             reason,
         };
 
         match skip {
-            Skip::Unreadable(reason) => match &mut self.unreadable {
+            SkipReason::Unreadable(reason) => match &mut self.unreadable {
                 Some(lines) => lines.count += 1,
                 None => self.unreadable = Some(first(reason)),
             },
-            Skip::Unneeded(reason) => {
+            SkipReason::Unneeded(reason) => {
                 let mut kinds = self.unneeded.iter_mut();
                 match kinds.find(|lines| lines.reason == reason) {
                     Some(lines) => lines.count += 1,
@@ -144,7 +144,7 @@ impl LineCount {
 /// Gives each line that is not empty to `read_line`, and counts what became of it.
 pub(crate) fn read_lines<'t>(
     text: &'t str,
-    mut read_line: impl FnMut(&'t str) -> Result<(), Skip>,
+    mut read_line: impl FnMut(&'t str) -> Result<(), SkipReason>,
 ) -> LineCount {
     let mut count = LineCount::default();
     for (index, line) in text.lines().enumerate() {
@@ -162,9 +162,9 @@ pub(crate) fn read_lines<'t>(
 }
 
 /// The first lines that are not empty. They show the format even if some are damaged.
-pub(crate) fn sample_of_lines(text: &str) -> impl Iterator<Item = &str> + Clone {
-    const LINES: usize = 200;
+pub(crate) fn sample_lines(text: &str) -> impl Iterator<Item = &str> + Clone {
+    const SAMPLE_SIZE: usize = 200;
 
     let lines = text.lines().filter(|line| !line.trim().is_empty());
-    lines.take(LINES)
+    lines.take(SAMPLE_SIZE)
 }

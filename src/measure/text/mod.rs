@@ -9,7 +9,7 @@ pub(crate) mod table;
 use std::borrow::Cow;
 
 pub use lines::LineCount;
-pub(crate) use lines::{Skip, read_lines, sample_of_lines};
+pub(crate) use lines::{SkipReason, read_lines, sample_lines};
 
 /// The text of a file in UTF-8, or in the UTF-16 that PowerShell writes, without its byte order
 /// mark. Invalid bytes become U+FFFD, so they damage only their line.
@@ -28,9 +28,9 @@ pub(crate) fn decode(bytes: &[u8]) -> Cow<'_, str> {
     text
 }
 
-fn decode_utf16(bytes: &[u8], unit_of: fn([u8; 2]) -> u16) -> String {
+fn decode_utf16(bytes: &[u8], to_code_unit: fn([u8; 2]) -> u16) -> String {
     let (pairs, _) = bytes.as_chunks();
-    let units: Vec<u16> = pairs.iter().copied().map(unit_of).collect();
+    let units: Vec<u16> = pairs.iter().copied().map(to_code_unit).collect();
     String::from_utf16_lossy(&units)
 }
 

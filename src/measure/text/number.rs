@@ -3,7 +3,7 @@
 use edgelag_base::parse_measured_nanos;
 use edgelag_model::workload::parse_date_time;
 
-use super::Skip;
+use super::SkipReason;
 
 /// Units of time, in nanoseconds.
 pub(crate) const MICROSECOND: f64 = 1e3;
@@ -19,45 +19,45 @@ pub(crate) fn is_amount(number: f64) -> bool {
 }
 
 /// A plain number, such as `12` or `0.5`.
-pub(crate) fn amount(text: &str) -> Result<f64, Skip> {
+pub(crate) fn parse_amount(text: &str) -> Result<f64, SkipReason> {
     match text.parse() {
         Ok(number) if is_amount(number) => Ok(number),
-        _ => Err(Skip::invalid(text, "a number")),
+        _ => Err(SkipReason::invalid(text, "a number")),
     }
 }
 
 /// A duration in nanoseconds, such as `13 ms`. A bare number counts in `unit` nanoseconds.
-pub(crate) fn duration(text: &str, unit: f64) -> Result<f64, Skip> {
+pub(crate) fn duration(text: &str, unit: f64) -> Result<f64, SkipReason> {
     let nanos = match text.parse::<f64>() {
         Ok(number) => Some(number * unit),
         Err(_) => parse_measured_nanos(text, unit),
     };
     nanos
         .filter(|&nanos| is_amount(nanos))
-        .ok_or_else(|| Skip::invalid(text, "a time"))
+        .ok_or_else(|| SkipReason::invalid(text, "a time"))
 }
 
 /// Seconds since 1970, from a date with a time or from a number.
-pub(crate) fn timestamp(text: &str) -> Result<f64, Skip> {
+pub(crate) fn timestamp(text: &str) -> Result<f64, SkipReason> {
     if let Ok(number) = text.parse() {
         return unix_seconds(number);
     }
     match parse_date_time(text.as_bytes()) {
         Some(nanos) => Ok(nanos_to_seconds(nanos)),
-        None => Err(Skip::invalid(text, "a date")),
+        None => Err(SkipReason::invalid(text, "a date")),
     }
 }
 
 /// Seconds since 1970, from seconds, milliseconds, microseconds or nanoseconds since then. The size
 /// of the number shows its unit, for all dates from 1974 to 5138.
-pub(crate) fn unix_seconds(number: f64) -> Result<f64, Skip> {
+pub(crate) fn unix_seconds(number: f64) -> Result<f64, SkipReason> {
     const MAX_SECONDS: f64 = 1e11;
 
     [1.0, 1e3, 1e6, 1e9]
         .into_iter()
         .map(|per_second| number / per_second)
         .find(|seconds| (0.0..MAX_SECONDS).contains(seconds))
-        .ok_or_else(|| Skip::invalid(&number.to_string(), "a date"))
+        .ok_or_else(|| SkipReason::invalid(&number.to_string(), "a date"))
 }
 
 /// Whole seconds stay whole, although a float cannot hold all nanoseconds since 1970.
@@ -84,9 +84,9 @@ pub(crate) struct Averages {
 
 /// Both averages, if a few extreme values have moved the mean away from the median.
 pub(crate) fn mean_far_from_median(values: &[f64]) -> Option<Averages> {
-    const MAX_DIFFERENCE: f64 = 0.1;
+    const MAX_RELATIVE_DIFFERENCE: f64 = 0.1;
 
     let median = median(values.to_vec())?;
     let mean = values.iter().sum::<f64>() / values.len() as f64;
-    ((mean - median).abs() > MAX_DIFFERENCE * median).then_some(Averages { mean, median })
+    ((mean - median).abs() > MAX_RELATIVE_DIFFERENCE * median).then_some(Averages { mean, median })
 }

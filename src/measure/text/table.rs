@@ -6,7 +6,7 @@ use serde::Deserialize;
 use edgelag_base::csv_line::{FieldSplitter, detect_delimiter};
 use edgelag_base::words::pluralize;
 
-use super::{LineCount, Skip, read_lines};
+use super::{LineCount, SkipReason, read_lines};
 
 /// A table with at least two columns, separated by tabs, semicolons, bars or commas.
 pub(crate) struct Table<'t> {
@@ -47,15 +47,18 @@ impl<'t> Table<'t> {
     }
 
     /// Whether the name of any column has one of these words.
-    pub(crate) fn has_word(&self, wanted: &[&str]) -> bool {
+    pub(crate) fn has_word(&self, keywords: &[&str]) -> bool {
         self.columns
             .iter()
             .flat_map(words)
-            .any(|word| wanted.contains(&word))
+            .any(|word| keywords.contains(&word))
     }
 
     /// Gives each row to `read_row`. The header may repeat, as in files that were joined.
-    pub(crate) fn read_rows(&self, mut read_row: impl FnMut(Row) -> Result<(), Skip>) -> LineCount {
+    pub(crate) fn read_rows(
+        &self,
+        mut read_row: impl FnMut(Row) -> Result<(), SkipReason>,
+    ) -> LineCount {
         let mut splitter = FieldSplitter::new(self.delimiter);
 
         read_lines(self.text, |line| {
@@ -63,7 +66,7 @@ impl<'t> Table<'t> {
                 return Ok(());
             }
             if is_comment(line) {
-                return Err(Skip::Unneeded("comments"));
+                return Err(SkipReason::Unneeded("comments"));
             }
 
             let fields = split(&mut splitter, line)?;
@@ -73,10 +76,10 @@ impl<'t> Table<'t> {
 }
 
 /// Splits a line into trimmed fields.
-fn split(splitter: &mut FieldSplitter, line: &str) -> Result<StringRecord, Skip> {
+fn split(splitter: &mut FieldSplitter, line: &str) -> Result<StringRecord, SkipReason> {
     let fields = splitter
         .split(line.as_bytes())
-        .map_err(|error| Skip::unreadable(error.message))?;
+        .map_err(|error| SkipReason::unreadable(error.message))?;
     let mut fields = StringRecord::from_byte_record_lossy(fields.clone());
     fields.trim();
     Ok(fields)
@@ -102,9 +105,12 @@ pub(crate) struct Row<'r> {
 
 impl<'r> Row<'r> {
     /// Rejects a row of another length, whose fields may be in the wrong columns.
-    pub(crate) fn new(columns: &'r StringRecord, fields: &'r StringRecord) -> Result<Self, Skip> {
+    pub(crate) fn new(
+        columns: &'r StringRecord,
+        fields: &'r StringRecord,
+    ) -> Result<Self, SkipReason> {
         if fields.len() != columns.len() {
-            return Err(Skip::unreadable(format!(
+            return Err(SkipReason::unreadable(format!(
                 "the row has {}, but the header has {}",
                 pluralize(fields.len(), "field"),
                 columns.len()
@@ -114,17 +120,19 @@ impl<'r> Row<'r> {
     }
 
     /// The row as a type whose fields have the names of columns.
-    pub(crate) fn parse<T: Deserialize<'r>>(self) -> Result<T, Skip> {
-        let parsed = self.fields.deserialize(Some(self.columns));
-        parsed.map_err(|error| match error.kind() {
+    pub(crate) fn parse<T: Deserialize<'r>>(self) -> Result<T, SkipReason> {
+        let result = self.fields.deserialize(Some(self.columns));
+        result.map_err(|error| match error.kind() {
             csv::ErrorKind::Deserialize { err, .. } => {
-                let column = err.field().and_then(|at| self.columns.get(at as usize));
+                let column = err
+                    .field()
+                    .and_then(|index| self.columns.get(index as usize));
                 match column {
-                    Some(column) => Skip::unreadable(format!("`{column}`: {}", err.kind())),
-                    None => Skip::unreadable(err.kind()),
+                    Some(column) => SkipReason::unreadable(format!("`{column}`: {}", err.kind())),
+                    None => SkipReason::unreadable(err.kind()),
                 }
             }
-            _ => Skip::unreadable(error),
+            _ => SkipReason::unreadable(error),
         })
     }
 }

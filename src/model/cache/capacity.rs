@@ -4,7 +4,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Bytes, Problem};
+use edgelag_base::{Bytes, InputError};
 
 use super::eviction::{Arena, EvictionPolicy, EvictionSpec, Object};
 
@@ -23,19 +23,19 @@ struct CapacitySpec {
 }
 
 impl TryFrom<CapacitySpec> for Capacity {
-    type Error = Problem;
+    type Error = InputError;
 
-    fn try_from(spec: CapacitySpec) -> Result<Capacity, Problem> {
+    fn try_from(spec: CapacitySpec) -> Result<Capacity, InputError> {
         let limit = match (spec.bytes, spec.entries) {
-            (Some(bytes), None) => Limit::Bytes(bytes.as_u64()),
-            (None, Some(entries)) => Limit::Entries(entries),
+            (Some(bytes), None) => CapacityLimit::Bytes(bytes.as_u64()),
+            (None, Some(entries)) => CapacityLimit::Entries(entries),
             (None, None) => {
                 let help = "set `bytes` or `entries`: capacity.bytes = \"1GiB\"";
-                return Err(Problem::new("`capacity` sets no limit").help(help));
+                return Err(InputError::new("`capacity` sets no limit").help(help));
             }
             (Some(_), Some(_)) => {
                 let message = "`bytes` and `entries` cannot be combined";
-                return Err(Problem::new(message).help("remove one of them"));
+                return Err(InputError::new(message).help("remove one of them"));
             }
         };
 
@@ -50,25 +50,25 @@ impl TryFrom<CapacitySpec> for Capacity {
 #[schemars(with = "CapacitySpec")]
 pub struct Capacity {
     /// How much the cache can hold.
-    pub limit: Limit,
+    pub limit: CapacityLimit,
     /// Which objects leave when the cache is full.
     pub eviction: EvictionSpec,
 }
 
 /// How much a cache can hold.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Limit {
+pub enum CapacityLimit {
     /// The total size in bytes.
     Bytes(u64),
     /// The number of objects.
     Entries(u64),
 }
 
-impl Limit {
+impl CapacityLimit {
     /// The limit in its own unit: bytes or objects.
     pub const fn amount(self) -> u64 {
         match self {
-            Limit::Bytes(amount) | Limit::Entries(amount) => amount,
+            CapacityLimit::Bytes(amount) | CapacityLimit::Entries(amount) => amount,
         }
     }
 
@@ -76,8 +76,8 @@ impl Limit {
     /// counts bytes, and 1 if the limit counts objects.
     const fn weight(self, size: Bytes) -> u64 {
         match self {
-            Limit::Bytes(_) => size.as_u64(),
-            Limit::Entries(_) => 1,
+            CapacityLimit::Bytes(_) => size.as_u64(),
+            CapacityLimit::Entries(_) => 1,
         }
     }
 }

@@ -2,11 +2,11 @@
 
 use edgelag_base::{Duration, RngStream, Time, Version};
 
-use super::snapshot::Snapshot;
+use super::read_response::ReadResponse;
 
 /// What a request asks of a cache.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Demand {
+pub enum LookupMode {
     /// Any value that the cache may serve.
     Any,
     /// A replacement for an entry that the cache in front is refreshing in the background.
@@ -26,7 +26,7 @@ pub struct VersionName {
 }
 
 impl VersionName {
-    pub(super) fn is_same(self, other: VersionName) -> bool {
+    pub(super) fn matches(self, other: VersionName) -> bool {
         (self.version == other.version && self.version != Version::MAX)
             || (self.change == other.change && self.change.is_some())
     }
@@ -34,28 +34,28 @@ impl VersionName {
 
 /// How a cache handles a request. `F` identifies a fetch in progress.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Decision<F> {
+pub struct CacheDecision<F> {
     /// What happens to the request.
-    pub action: Action<F>,
+    pub action: CacheAction<F>,
     /// What the cache serves if a fetch fails now.
-    pub on_error: Option<Snapshot>,
+    pub on_error: Option<ReadResponse>,
     /// Whether the request changes nothing, so that later requests fare the same without it.
     pub is_passive: bool,
-    /// The decision stays the same until just before this time, unless an [`Input`] comes first.
+    /// The decision stays the same until just before this time, unless an [`CacheInput`] comes first.
     pub holds_until: Time,
 }
 
-impl<F> Decision<F> {
+impl<F> CacheDecision<F> {
     /// The value that the cache can still serve, on a hit or after an error.
     #[inline]
-    pub fn usable(&self) -> Option<Snapshot> {
-        self.action.hit().map(|hit| hit.snapshot).or(self.on_error)
+    pub fn servable_response(&self) -> Option<ReadResponse> {
+        self.action.hit().map(|hit| hit.response).or(self.on_error)
     }
 }
 
 /// What happens to a request at a cache.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Action<F> {
+pub enum CacheAction<F> {
     /// The cache responds from its entry.
     Serve(Hit),
     /// The cache responds from its entry, and fetches the key in the background.
@@ -69,13 +69,13 @@ pub enum Action<F> {
     },
 }
 
-impl<F> Action<F> {
+impl<F> CacheAction<F> {
     /// The entry that the cache serves, or `None` on a miss.
     #[inline]
     pub fn hit(&self) -> Option<Hit> {
         match *self {
-            Action::Serve(hit) | Action::ServeAndRefresh(hit) => Some(hit),
-            Action::Join(_) | Action::Fetch { .. } => None,
+            CacheAction::Serve(hit) | CacheAction::ServeAndRefresh(hit) => Some(hit),
+            CacheAction::Join(_) | CacheAction::Fetch { .. } => None,
         }
     }
 }
@@ -84,7 +84,7 @@ impl<F> Action<F> {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Hit {
     /// The stored value.
-    pub snapshot: Snapshot,
+    pub response: ReadResponse,
     /// How much of its TTL is left.
     pub freshness: Freshness,
 }
@@ -102,7 +102,7 @@ pub enum Freshness {
 
 /// Something that happens to a key in a cache.
 #[derive(Clone, Copy, Debug)]
-pub enum Input<F> {
+pub enum CacheInput<F> {
     /// A request asks for the key.
     Request,
     /// The cache starts a fetch.
@@ -115,11 +115,11 @@ pub enum Input<F> {
     /// An acknowledged write stores its value on its way through the cache.
     Written {
         /// The written version and the time of the write.
-        snapshot: Snapshot,
+        response: ReadResponse,
         /// Replaces the TTL of the tier.
         ttl: Option<Duration>,
     },
-    /// The time of a [`Change::timer`] has come.
+    /// The time of a [`CacheChange::timer`] has come.
     Timer {
         /// False if the trial is over for this key.
         keep_running: bool,
@@ -136,11 +136,11 @@ pub struct Fill<F> {
     /// The fetch. May be `None` if it was not joinable.
     pub fetch: Option<F>,
     /// Its result, which may be a failure.
-    pub snapshot: Snapshot,
+    pub response: ReadResponse,
     /// The name that it asked for, if the result is too old for it. That is a "not found".
-    pub missing: Option<VersionName>,
+    pub missing_name: Option<VersionName>,
     /// Whether any request is waiting for it.
-    pub is_awaited: bool,
+    pub has_waiters: bool,
     /// Replaces the TTL of the tier.
     pub ttl: Option<Duration>,
     /// If another cache responded: its [`Cache::expiry`](super::Cache::expiry) at that time.
@@ -162,16 +162,16 @@ pub struct WarmStart {
     pub rng_stream: RngStream,
 }
 
-/// The consequences of an [`Input`].
+/// The consequences of an [`CacheInput`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Change {
+pub struct CacheChange {
     /// What happened to the entry, if anything.
     pub entry: Option<EntryChange>,
-    /// When the caller must apply [`Input::Timer`].
+    /// When the caller must apply [`CacheInput::Timer`].
     pub timer: Option<Time>,
-    /// The background refresh that the caller must start after [`Input::Timer`].
-    pub refresh: Option<Demand>,
-    /// Whether the result of [`Input::Fetched`] may go to only one of the waiting requests.
+    /// The background refresh that the caller must start after [`CacheInput::Timer`].
+    pub refresh: Option<LookupMode>,
+    /// Whether the result of [`CacheInput::Fetched`] may go to only one of the waiting requests.
     pub is_private: bool,
 }
 

@@ -4,7 +4,7 @@
 
 use edgelag_base::{KeyId, Time, Version};
 
-use super::snapshot::{Snapshot, TierEntry};
+use super::read_response::{ReadResponse, TierEntry};
 
 const SLOTS_PER_LINE: usize = 2;
 
@@ -47,9 +47,9 @@ struct EntrySlot {
     key: KeyId,
     version: Version,
     read_at: Time,
-    /// The ordinal of [`Snapshot::relayed_at`] in the upper 63 bits, and [`Snapshot::past_ttl`] in
+    /// The ordinal of [`ReadResponse::relayed_at`] in the upper 63 bits, and [`ReadResponse::past_ttl`] in
     /// the lowest; or [`NO_ENTRY`].
-    relay: u64,
+    relay_bits: u64,
     expires: Time,
 }
 
@@ -64,14 +64,14 @@ impl EntrySlot {
     const EMPTY: EntrySlot = EntrySlot::reserved(NO_KEY);
 
     fn new(key: KeyId, entry: TierEntry) -> EntrySlot {
-        let TierEntry { snapshot, expires } = entry;
-        let relayed_at = snapshot.relayed_at.ordinal().min(MAX_ORDINAL);
+        let TierEntry { response, expires } = entry;
+        let relayed_at = response.relayed_at.ordinal().min(MAX_ORDINAL);
 
         EntrySlot {
             key,
-            version: snapshot.version,
-            read_at: snapshot.read_at,
-            relay: (relayed_at << 1) | u64::from(snapshot.past_ttl),
+            version: response.version,
+            read_at: response.read_at,
+            relay_bits: (relayed_at << 1) | u64::from(response.past_ttl),
             expires,
         }
     }
@@ -82,7 +82,7 @@ impl EntrySlot {
             key,
             version: Version::absent(0),
             read_at: Time::MIN,
-            relay: NO_ENTRY,
+            relay_bits: NO_ENTRY,
             expires: Time::MIN,
         }
     }
@@ -92,18 +92,18 @@ impl EntrySlot {
     }
 
     fn has_entry(&self) -> bool {
-        self.relay != NO_ENTRY
+        self.relay_bits != NO_ENTRY
     }
 
     /// Unpacks the entry, which must exist.
     fn entry(&self) -> TierEntry {
-        let snapshot = Snapshot {
-            relayed_at: Time::from_ordinal(self.relay >> 1),
-            past_ttl: self.relay & 1 == 1,
-            ..Snapshot::from_replica(self.version, self.read_at)
+        let response = ReadResponse {
+            relayed_at: Time::from_ordinal(self.relay_bits >> 1),
+            past_ttl: self.relay_bits & 1 == 1,
+            ..ReadResponse::from_replica(self.version, self.read_at)
         };
         TierEntry {
-            snapshot,
+            response,
             expires: self.expires,
         }
     }
@@ -139,7 +139,7 @@ impl EntryTable {
     /// Removes an entry. Its slot remains reserved for the key, because the key will probably be
     /// stored again.
     pub(super) fn remove(&mut self, key: KeyId) {
-        if let Some(index) = self.index_of(key) {
+        if let Some(index) = self.find_slot(key) {
             *self.slot_mut(index) = EntrySlot::reserved(key);
         }
     }
@@ -153,7 +153,7 @@ impl EntryTable {
     /// Removes an entry and frees its slot for other keys. Later entries of the probe sequence move
     /// back to close the hole (Knuth, TAOCP 3, section 6.4, algorithm R).
     pub(super) fn remove_slot(&mut self, key: KeyId) {
-        let Some(mut hole) = self.index_of(key) else {
+        let Some(mut hole) = self.find_slot(key) else {
             return;
         };
         self.used_slots -= 1;
@@ -163,8 +163,8 @@ impl EntryTable {
             // A search stops at the first empty slot. If the hole lies between the start of the
             // search for this key and its slot, the key must move into the hole to be found.
             let slot = *self.slot(index);
-            let start = self.first_line(slot.key) * SLOTS_PER_LINE;
-            if self.distance(start, index) >= self.distance(hole, index) {
+            let home = self.home_line(slot.key) * SLOTS_PER_LINE;
+            if self.distance(home, index) >= self.distance(hole, index) {
                 *self.slot_mut(hole) = slot;
                 hole = index;
             }
@@ -196,7 +196,7 @@ impl EntryTable {
     /// Loads the line at which the search for a key begins into the processor's cache.
     #[inline]
     pub(super) fn prefetch(&self, key: KeyId) -> u32 {
-        let line = self.lines.get(self.first_line(key));
+        let line = self.lines.get(self.home_line(key));
         line.map_or(0, |line| line.slots[0].key.0)
     }
 
@@ -233,7 +233,7 @@ impl EntryTable {
 
     /// The line at which the search for a key begins, by multiplicative hashing (Knuth, TAOCP 3,
     /// section 6.4).
-    fn first_line(&self, key: KeyId) -> usize {
+    fn home_line(&self, key: KeyId) -> usize {
         // 2⁶⁴ divided by the golden ratio.
         const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
 
@@ -251,7 +251,7 @@ impl EntryTable {
             return 0;
         }
 
-        let mut index = self.first_line(key) * SLOTS_PER_LINE;
+        let mut index = self.home_line(key) * SLOTS_PER_LINE;
         while self.slot(index).key != key && !self.slot(index).is_empty() {
             index = self.next_index(index);
         }
@@ -259,7 +259,7 @@ impl EntryTable {
     }
 
     /// The slot of a key, if it has one.
-    fn index_of(&self, key: KeyId) -> Option<usize> {
+    fn find_slot(&self, key: KeyId) -> Option<usize> {
         if self.lines.is_empty() {
             return None;
         }
@@ -280,11 +280,11 @@ impl EntryTable {
         if self.keeps_last_only() {
             return;
         }
-        let is_kept = |slot: &EntrySlot| slot.has_entry() && is_needed(slot.key, slot.expires);
+        let is_live = |slot: &EntrySlot| slot.has_entry() && is_needed(slot.key, slot.expires);
         let slots = self.lines.iter().flat_map(|line| line.slots);
-        let kept: Vec<EntrySlot> = slots.filter(is_kept).collect();
+        let live_slots: Vec<EntrySlot> = slots.filter(is_live).collect();
 
-        self.used_slots = kept.len();
+        self.used_slots = live_slots.len();
         let mut line_count = self.lines.len().max(MIN_LINES);
         if self.used_slots * 16 > line_count * SLOTS_PER_LINE * 5 {
             line_count *= 2;
@@ -297,7 +297,7 @@ impl EntryTable {
         } else {
             self.lines = vec![SlotLine::EMPTY; line_count];
         }
-        for slot in kept {
+        for slot in live_slots {
             let index = self.probe(slot.key);
             *self.slot_mut(index) = slot;
         }
@@ -315,14 +315,14 @@ mod tests {
 
     fn entry_with_version(number: u32) -> TierEntry {
         TierEntry {
-            snapshot: Snapshot::from_replica(Version::present(number), Time::ZERO),
+            response: ReadResponse::from_replica(Version::present(number), Time::ZERO),
             expires: Time::ZERO,
         }
     }
 
     /// Compared with a map, for random keys with many collisions.
     #[test]
-    fn removed_entries_do_not_hide_others() {
+    fn removal_keeps_other_keys_reachable() {
         let mut table = EntryTable::default();
         let mut expected = BTreeMap::new();
         let mut rng = RngStream::for_trial(5, 0).rng();
@@ -332,21 +332,21 @@ mod tests {
             if rng.random() {
                 let entry = entry_with_version(step);
                 table.insert(key, entry);
-                expected.insert(key, entry.snapshot.version);
+                expected.insert(key, entry.response.version);
             } else {
                 table.remove_slot(key);
                 expected.remove(&key);
             }
 
-            let checked = KeyId(step % 300);
-            let version = table.get(checked).map(|entry| entry.snapshot.version);
-            assert_eq!(version, expected.get(&checked).copied());
+            let lookup_key = KeyId(step % 300);
+            let version = table.get(lookup_key).map(|entry| entry.response.version);
+            assert_eq!(version, expected.get(&lookup_key).copied());
             assert_eq!(table.used_slots, expected.len());
         }
     }
 
     #[test]
-    fn garbage_collection_entries_allocates_no_new_table() {
+    fn garbage_collection_reuses_allocation() {
         let mut table = EntryTable::default();
         for key in 0..1_000 {
             table.insert(KeyId(key), entry_with_version(1));
@@ -364,7 +364,7 @@ mod tests {
     fn mean_lines_read(table: &EntryTable, keys: &[KeyId]) -> f64 {
         let mut lines_read = 0;
         for &key in keys {
-            let start = table.first_line(key) * SLOTS_PER_LINE;
+            let start = table.home_line(key) * SLOTS_PER_LINE;
             lines_read += table.distance(start, table.probe(key)) / SLOTS_PER_LINE + 1;
         }
         lines_read as f64 / keys.len() as f64
@@ -373,27 +373,27 @@ mod tests {
     /// Keys are numbered by popularity or first use, so a cache mostly contains successive ones.
     /// With random lines, a search would read 1.10 lines, and that for a missing key 1.69 lines.
     #[test]
-    fn searches_read_hardly_more_than_one_line() {
+    fn lookups_read_about_one_line() {
         // The most popular 60,000 keys, and every 20th of the others.
-        let present: Vec<KeyId> = (0..60_000)
+        let present_keys: Vec<KeyId> = (0..60_000)
             .chain((60_000..800_000).step_by(20))
             .map(KeyId)
             .collect();
-        let missing: Vec<KeyId> = (800_000..900_000).map(KeyId).collect();
+        let missing_keys: Vec<KeyId> = (800_000..900_000).map(KeyId).collect();
 
         let mut table = EntryTable::default();
-        for &key in &present {
+        for &key in &present_keys {
             table.insert(key, entry_with_version(1));
         }
 
-        assert!(mean_lines_read(&table, &present) < 1.1);
-        assert!(mean_lines_read(&table, &missing) < 1.3);
+        assert!(mean_lines_read(&table, &present_keys) < 1.1);
+        assert!(mean_lines_read(&table, &missing_keys) < 1.3);
     }
 
     /// Removing a missing key must not use a slot. Otherwise free slots would run out, and searches
     /// would not terminate.
     #[test]
-    fn removing_a_missing_key_uses_no_slot() {
+    fn removing_missing_key_uses_no_slot() {
         let mut table = EntryTable::default();
         table.insert(KeyId(0), entry_with_version(1));
         for key in 1..1_000 {

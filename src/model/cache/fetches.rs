@@ -8,7 +8,7 @@ use edgelag_base::KeyId;
 #[derive(Debug)]
 pub(super) enum Fetches<F> {
     ManyKeys(FxHashMap<KeyId, KeyFetches<F>>),
-    /// With [`Setup::one_key_at_a_time`](super::Setup::one_key_at_a_time): for at most one key at a time, without hashing.
+    /// With [`CacheSetup::one_key_at_a_time`](super::CacheSetup::one_key_at_a_time): for at most one key at a time, without hashing.
     OneKey(Option<(KeyId, KeyFetches<F>)>),
 }
 
@@ -49,14 +49,14 @@ impl<F> Fetches<F> {
     }
 
     pub(super) fn get_or_insert(&mut self, key: KeyId) -> &mut KeyFetches<F> {
-        let none_yet = KeyFetches {
+        let empty = KeyFetches {
             count: 0,
             joinable: None,
         };
         match self {
-            Fetches::ManyKeys(by_key) => by_key.entry(key).or_insert(none_yet),
-            Fetches::OneKey(only) => {
-                let (_, fetches) = only.get_or_insert((key, none_yet));
+            Fetches::ManyKeys(by_key) => by_key.entry(key).or_insert(empty),
+            Fetches::OneKey(slot) => {
+                let (_, fetches) = slot.get_or_insert((key, empty));
                 fetches
             }
         }
@@ -67,7 +67,7 @@ impl<F> Fetches<F> {
             Fetches::ManyKeys(by_key) => {
                 by_key.remove(&key);
             }
-            Fetches::OneKey(only) => *only = None,
+            Fetches::OneKey(slot) => *slot = None,
         }
     }
 }

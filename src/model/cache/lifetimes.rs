@@ -38,7 +38,7 @@ pub struct Lifetimes<'a> {
     /// Whether the time that a value spent in the tiers behind counts against its TTL.
     pub counts_from_origin: bool,
     /// The longest time that an entry stays fresh without requests, which caps the tier in front.
-    pub(super) cap_for_front: TtlCap,
+    pub(super) downstream_cap: TtlCap,
 }
 
 impl TierSpec {
@@ -86,11 +86,11 @@ impl TierSpec {
             max_served
         };
 
-        let until_idle = sliding_ttl.unwrap_or(Duration::MAX);
-        let cap_for_front = TtlCap {
-            value: max_fresh.min(until_idle),
+        let idle_timeout = sliding_ttl.unwrap_or(Duration::MAX);
+        let downstream_cap = TtlCap {
+            value: max_fresh.min(idle_timeout),
             not_found: if negative {
-                max_not_found.min(until_idle)
+                max_not_found.min(idle_timeout)
             } else {
                 Duration::ZERO
             },
@@ -108,7 +108,7 @@ impl TierSpec {
             random_ttl: ttl.is_random().then_some(ttl),
             is_capped: ttl_capped,
             counts_from_origin,
-            cap_for_front,
+            downstream_cap,
         }
     }
 }

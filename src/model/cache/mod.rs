@@ -9,23 +9,23 @@ mod entries;
 mod eviction;
 mod fetches;
 mod lifetimes;
+mod read_response;
 mod rules;
-mod snapshot;
 mod spec;
 mod tier;
 mod ttl;
 mod ttl_cache;
 
-pub use capacity::{BoundedCache, Capacity, Limit};
+pub use capacity::{BoundedCache, Capacity, CapacityLimit};
 pub use decision::{
-    Action, Change, Decision, Demand, EntryChange, Fill, Freshness, Hit, Input, VersionName,
-    WarmStart,
+    CacheAction, CacheChange, CacheDecision, CacheInput, EntryChange, Fill, Freshness, Hit,
+    LookupMode, VersionName, WarmStart,
 };
 pub use eviction::{EvictionSpec, Object};
 pub use lifetimes::Lifetimes;
-pub use rules::Rules;
-pub use snapshot::{KeptBy, Snapshot, TierEntry};
+pub use read_response::{KeptBy, ReadResponse, TierEntry};
+pub use rules::TierRules;
 pub use spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 pub use tier::Tier;
 pub use ttl::{Ttl, TtlCap};
-pub use ttl_cache::{Cache, Setup};
+pub use ttl_cache::{Cache, CacheSetup};

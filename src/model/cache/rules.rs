@@ -3,7 +3,7 @@
 use edgelag_base::{Duration, KeyId, Probability, RngStream, Time, Version};
 
 use super::decision::WarmStart;
-use super::snapshot::Snapshot;
+use super::read_response::ReadResponse;
 use super::spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 use super::ttl::{Ttl, TtlCap};
 
@@ -18,7 +18,7 @@ const MIN_TTL_TO_SHARE: Duration = Duration::from_secs(1);
     clippy::struct_excessive_bools,
     reason = "they are independent options"
 )]
-pub struct Rules {
+pub struct TierRules {
     ttl: Ttl,
     cap: TtlCap,
     ttl_from: TtlFrom,
@@ -45,9 +45,9 @@ pub(super) struct PurgeRules {
     pub(super) lease: bool,
 }
 
-impl Rules {
+impl TierRules {
     /// The rules of a tier with these options.
-    pub fn new(spec: &TierSpec) -> Rules {
+    pub fn new(spec: &TierSpec) -> TierRules {
         // No `..`, so that a new option doesn't compile until it has a rule.
         let TierSpec {
             ref ttl,
@@ -74,7 +74,7 @@ impl Rules {
             queue: _,
         } = *spec;
 
-        Rules {
+        TierRules {
             ttl: ttl.clone(),
             cap,
             ttl_from,
@@ -96,8 +96,8 @@ impl Rules {
 
     /// Draws whether a write stores its value in the cache that it passes.
     #[inline]
-    pub fn writes_through(&self, draw: RngStream) -> bool {
-        self.write_through.occurs(draw.bits())
+    pub fn writes_through(&self, stream: RngStream) -> bool {
+        self.write_through.occurs(stream.bits())
     }
 
     /// When a value that is stored at `now` expires, or `None` if it must not be stored.
@@ -107,31 +107,31 @@ impl Rules {
     pub(super) fn expiry(
         &self,
         key: KeyId,
-        snapshot: Snapshot,
+        response: ReadResponse,
         now: Time,
-        own_ttl: Option<Duration>,
+        ttl_override: Option<Duration>,
         ttl_stream: RngStream,
     ) -> Option<Time> {
-        if !self.stores(snapshot.version) {
+        if !self.is_cacheable(response.version) {
             return None;
         }
 
-        let ttl = own_ttl.unwrap_or_else(|| self.ttl.draw(ttl_stream, key, now));
-        let expires = match (self.ttl_for(snapshot.version, ttl), self.ttl_from) {
+        let ttl = ttl_override.unwrap_or_else(|| self.ttl.draw(ttl_stream, key, now));
+        let expires = match (self.ttl_for(response.version, ttl), self.ttl_from) {
             (Duration::MAX, _) => Time::NEVER,
             (ttl, TtlFrom::Fill) => now + ttl,
-            (ttl, TtlFrom::Origin) => snapshot.read_at + ttl,
+            (ttl, TtlFrom::Origin) => response.read_at + ttl,
         };
 
-        let cap = self.cap.of(snapshot.version);
-        if cap == Duration::MAX || own_ttl.is_some() {
+        let cap = self.cap.for_version(response.version);
+        if cap == Duration::MAX || ttl_override.is_some() {
             return Some(expires);
         }
         Some(expires.min(now + cap))
     }
 
     #[inline]
-    fn stores(&self, version: Version) -> bool {
+    fn is_cacheable(&self, version: Version) -> bool {
         self.negative || !version.is_absent()
     }
 
@@ -146,12 +146,12 @@ impl Rules {
 
     fn mean_ttl(&self, version: Version) -> Duration {
         self.ttl_for(version, self.ttl.mean)
-            .min(self.cap.of(version))
+            .min(self.cap.for_version(version))
     }
 
     /// When an entry with this expiry can no longer be served for any reason.
     #[inline]
-    pub(super) fn useless_at(&self, expires: Time) -> Time {
+    pub(super) fn unusable_at(&self, expires: Time) -> Time {
         expires + self.stale_while_revalidate.max(self.stale_if_error)
     }
 
@@ -159,8 +159,8 @@ impl Rules {
     pub fn may_share(&self, version: Version) -> bool {
         let longest_ttl = self
             .ttl_for(version, self.ttl.longest)
-            .min(self.cap.of(version));
-        self.stores(version) && longest_ttl + self.stale_while_revalidate > Duration::ZERO
+            .min(self.cap.for_version(version));
+        self.is_cacheable(version) && longest_ttl + self.stale_while_revalidate > Duration::ZERO
     }
 
     /// Whether all requests that join a fetch get its result, whatever that is.
@@ -203,8 +203,8 @@ impl Rules {
         let cycle = lifetime + 1.0 / start.request_rate;
         let remaining = uniform * cycle;
 
-        let renewed = start.since + Duration::from_secs_f64(remaining);
-        (remaining < lifetime && now < renewed).then(|| renewed + self.refresh_ahead)
+        let renews_at = start.since + Duration::from_secs_f64(remaining);
+        (remaining < lifetime && now < renews_at).then(|| renews_at + self.refresh_ahead)
     }
 }
 

@@ -97,9 +97,9 @@ impl TierSpec {
     /// Derives the cap from the tier `behind` this one, if the TTL is capped. Not all values come
     /// from an entry of that tier: some from a write, or straight from the replicas. They last at
     /// most as long as a new entry there would without further requests.
-    pub fn cap_by(&mut self, behind: &TierSpec) {
+    pub fn cap_by(&mut self, upstream: &TierSpec) {
         if self.ttl_capped {
-            self.cap = behind.lifetimes().cap_for_front;
+            self.cap = upstream.lifetimes().downstream_cap;
         }
     }
 }
@@ -155,7 +155,7 @@ impl PurgeSpec {
     }
 
     /// Whether some messages are lost and others not, and each is the only one for one write.
-    pub fn is_lost_alone(&self) -> bool {
+    pub fn has_independent_loss(&self) -> bool {
         self.may_be_lost()
             && self.may_arrive()
             && self.batch == Duration::ZERO
@@ -201,11 +201,11 @@ impl PurgeBy {
     /// The keys, out of `key_count`, that a purge after a write of `written` removes.
     pub(super) fn purged_keys(
         self,
-        written: KeyId,
+        written_key: KeyId,
         key_count: usize,
     ) -> impl ExactSizeIterator<Item = KeyId> {
         let tags = self.tag_count(key_count);
-        let first_with_tag = written.index() % tags;
+        let first_with_tag = written_key.index() % tags;
         (first_with_tag..key_count)
             .step_by(tags)
             .map(|key| KeyId(key as u32))

@@ -24,11 +24,11 @@ pub struct Ttl {
     /// Whether the scenario sets no `ttl`, not even `"never"`.
     pub is_omitted: bool,
     /// The distribution from which each entry draws; `None` if all TTLs are equal.
-    random: Option<Dist<Duration>>,
+    distribution: Option<Dist<Duration>>,
 }
 
 /// The longest TTL of a distribution is estimated as the maximum of this many draws.
-const DRAWS_FOR_LONGEST: usize = 1_000;
+const LONGEST_TTL_SAMPLES: usize = 1_000;
 
 impl From<Dist<Duration>> for Ttl {
     fn from(dist: Dist<Duration>) -> Ttl {
@@ -37,13 +37,13 @@ impl From<Dist<Duration>> for Ttl {
                 mean: ttl,
                 longest: ttl,
                 is_omitted: false,
-                random: None,
+                distribution: None,
             };
         }
 
         // A fixed stream gives the same estimate for all seeds and trials.
         let mut rng = RngStream::for_trial(0, 0).rng();
-        let longest = (0..DRAWS_FOR_LONGEST)
+        let longest = (0..LONGEST_TTL_SAMPLES)
             .map(|_| dist.sample(&mut rng))
             .max()
             .unwrap_or_default();
@@ -52,7 +52,7 @@ impl From<Dist<Duration>> for Ttl {
             mean: Duration::from_nanos_f64(dist.clamped_mean(longest)),
             longest,
             is_omitted: false,
-            random: Some(dist),
+            distribution: Some(dist),
         }
     }
 }
@@ -78,25 +78,25 @@ impl Ttl {
 
     /// Whether each entry draws its own TTL.
     pub fn is_random(&self) -> bool {
-        self.random.is_some()
+        self.distribution.is_some()
     }
 
     /// A TTL that at most one of this many `entries` exceeds.
-    pub fn rare(&self, entries: f64) -> Duration {
-        self.random
+    pub fn tail_bound(&self, entries: f64) -> Duration {
+        self.distribution
             .as_ref()
-            .map_or(self.longest, |ttl| ttl.rare(entries))
+            .map_or(self.longest, |ttl| ttl.tail_bound(entries))
     }
 
     /// The time to live of the entry of a key that is stored at `now`.
     #[inline]
     pub(super) fn draw(&self, cache_stream: RngStream, key: KeyId, now: Time) -> Duration {
-        let Some(random) = &self.random else {
+        let Some(distribution) = &self.distribution else {
             return self.mean;
         };
 
         let key_stream = cache_stream.substream(u64::from(key.0));
-        random.first_of(key_stream.substream(now.label()))
+        distribution.sample_once(key_stream.substream(now.label()))
     }
 }
 
@@ -120,7 +120,7 @@ impl Default for TtlCap {
 impl TtlCap {
     /// The limit for an entry with this version.
     #[inline]
-    pub(super) fn of(self, version: Version) -> Duration {
+    pub(super) fn for_version(self, version: Version) -> Duration {
         if version.is_absent() {
             self.not_found
         } else {

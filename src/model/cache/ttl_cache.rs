@@ -9,25 +9,26 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{Duration, GarbageCollection, KeyId, RngStream, Time, Version};
 
 use super::decision::{
-    Action, Change, Decision, Demand, EntryChange, Fill, Freshness, Hit, Input, VersionName,
+    CacheAction, CacheChange, CacheDecision, CacheInput, EntryChange, Fill, Freshness, Hit,
+    LookupMode, VersionName,
 };
 use super::entries::EntryTable;
 use super::fetches::Fetches;
-use super::rules::Rules;
-use super::snapshot::{Snapshot, TierEntry};
+use super::read_response::{ReadResponse, TierEntry};
+use super::rules::TierRules;
 
 /// A scan of the entry table reads about this many of its lines in the time that one lookup by key
 /// takes. This decides which of the two a purge uses.
 const LINES_PER_LOOKUP: usize = 16;
 
 /// Smaller tables keep their expired entries, whose slots the same keys often use again; 16 kB.
-const MIN_LINES_TO_FREE: usize = 256;
+const MIN_LINES_FOR_GC: usize = 256;
 
 /// The cache of one namespace at one location. `F` identifies a fetch in progress.
 #[derive(Debug)]
 pub struct Cache<F> {
-    rules: Arc<Rules>,
-    setup: Setup,
+    rules: Arc<TierRules>,
+    setup: CacheSetup,
     entries: EntryTable,
     /// The cached "not found" of versioned names, each with the older version that the store had.
     missing: FxHashMap<KeyId, Vec<(VersionName, TierEntry)>>,
@@ -35,7 +36,7 @@ pub struct Cache<F> {
     /// Keeps slow fetches from storing outdated values: a result that was read from a replica
     /// before this time is not stored. A write-through sets the time of the write, and a purge that
     /// revokes a lease sets the end of time. The last fetch of the key removes it.
-    outdated_before: FxHashMap<KeyId, Time>,
+    fill_cutoffs: FxHashMap<KeyId, Time>,
     /// With a sliding TTL: when each entry ends, unless it is requested before.
     idle_at: FxHashMap<KeyId, Time>,
     /// When the timer next refreshes each key.
@@ -44,7 +45,7 @@ pub struct Cache<F> {
 
 /// What sets a cache apart from the others of its tier.
 #[derive(Clone, Copy, Debug)]
-pub struct Setup {
+pub struct CacheSetup {
     /// Draws random TTLs.
     pub ttl_stream: RngStream,
     /// Draws the phase of the refresh timer.
@@ -64,13 +65,13 @@ impl<F: Copy + PartialEq> Cache<F> {
         reason = "most callers need only part of the decision"
     )]
     #[inline(always)]
-    pub fn decide(&self, key: KeyId, demand: Demand, now: Time) -> Decision<F> {
+    pub fn decide(&self, key: KeyId, mode: LookupMode, now: Time) -> CacheDecision<F> {
         let rules = &*self.rules;
         let mut hit = None;
         let mut on_error = None;
         let mut clock = Clock::new(now);
 
-        if let Some(TierEntry { snapshot, expires }) = self.entries.get(key)
+        if let Some(TierEntry { response, expires }) = self.entries.get(key)
             && clock.is_before(self.idle_at(key))
         {
             let freshness = if clock.is_before(expires.earlier_by(rules.refresh_ahead)) {
@@ -82,34 +83,34 @@ impl<F: Copy + PartialEq> Cache<F> {
             } else {
                 None
             };
-            let meets_demand = match demand {
-                Demand::Any => true,
-                Demand::Refresh { read_at } => {
-                    !rules.refresh_with_edge || snapshot.read_at > read_at
+            let satisfies_mode = match mode {
+                LookupMode::Any => true,
+                LookupMode::Refresh { read_at } => {
+                    !rules.refresh_with_edge || response.read_at > read_at
                 }
             };
 
-            if meets_demand {
+            if satisfies_mode {
                 hit = freshness.map(|freshness| Hit {
-                    snapshot,
+                    response,
                     freshness,
                 });
             }
             if clock.is_before(expires + rules.stale_if_error) {
-                on_error = Some(snapshot);
+                on_error = Some(response);
             }
         }
 
         let action = self.action(key, hit);
-        let starts_nothing = match action {
-            Action::Serve(_) => true,
-            Action::Join(_) => rules.always_shares(),
-            Action::ServeAndRefresh(_) | Action::Fetch { .. } => false,
+        let starts_no_fetch = match action {
+            CacheAction::Serve(_) => true,
+            CacheAction::Join(_) => rules.always_shares(),
+            CacheAction::ServeAndRefresh(_) | CacheAction::Fetch { .. } => false,
         };
-        Decision {
+        CacheDecision {
             action,
             on_error,
-            is_passive: starts_nothing && rules.sliding_ttl.is_none(),
+            is_passive: starts_no_fetch && rules.sliding_ttl.is_none(),
             holds_until: clock.next_deadline,
         }
     }
@@ -122,19 +123,19 @@ impl<F: Copy + PartialEq> Cache<F> {
         name: VersionName,
         is_sufficient: impl Fn(Version) -> bool,
         now: Time,
-    ) -> Action<F> {
+    ) -> CacheAction<F> {
         if let Some(entry) = self.missing_name(key, name, now) {
-            return Action::Serve(Hit {
-                snapshot: entry.snapshot,
+            return CacheAction::Serve(Hit {
+                response: entry.response,
                 freshness: Freshness::Fresh,
             });
         }
 
-        let action = self.decide(key, Demand::Any, now).action;
+        let action = self.decide(key, LookupMode::Any, now).action;
         match action.hit() {
-            Some(hit) if is_sufficient(hit.snapshot.version) => action,
+            Some(hit) if is_sufficient(hit.response.version) => action,
             // A fetch in progress may be for another name.
-            _ => Action::Fetch { is_joinable: false },
+            _ => CacheAction::Fetch { is_joinable: false },
         }
     }
 
@@ -151,24 +152,24 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     fn missing_name(&self, key: KeyId, name: VersionName, now: Time) -> Option<TierEntry> {
         self.missing_names(key, now)
-            .find_map(|(other, entry)| other.is_same(name).then_some(entry))
+            .find_map(|(other, entry)| other.matches(name).then_some(entry))
     }
 
     #[inline]
-    fn action(&self, key: KeyId, hit: Option<Hit>) -> Action<F> {
+    fn action(&self, key: KeyId, hit: Option<Hit>) -> CacheAction<F> {
         if let Some(hit) = hit
             && hit.freshness == Freshness::Fresh
         {
-            return Action::Serve(hit);
+            return CacheAction::Serve(hit);
         }
 
         let joinable = self.fetches.get(key).and_then(|fetches| fetches.joinable);
         match (hit, joinable) {
             // One refresh at a time is enough.
-            (Some(hit), Some(_)) => Action::Serve(hit),
-            (Some(hit), None) => Action::ServeAndRefresh(hit),
-            (None, Some(fetch)) if self.rules.coalesce => Action::Join(fetch),
-            (None, _) => Action::Fetch {
+            (Some(hit), Some(_)) => CacheAction::Serve(hit),
+            (Some(hit), None) => CacheAction::ServeAndRefresh(hit),
+            (None, Some(fetch)) if self.rules.coalesce => CacheAction::Join(fetch),
+            (None, _) => CacheAction::Fetch {
                 is_joinable: self.rules.coalesce,
             },
         }
@@ -176,7 +177,10 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     #[inline]
     fn would_hit(&self, key: KeyId, now: Time) -> bool {
-        self.decide(key, Demand::Any, now).action.hit().is_some()
+        self.decide(key, LookupMode::Any, now)
+            .action
+            .hit()
+            .is_some()
     }
 
     /// The expiry that a response at `now` announces to the cache in front. A value without a
@@ -186,7 +190,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             return entry.expires;
         }
 
-        let usable = self.decide(key, Demand::Any, now).usable();
+        let usable = self.decide(key, LookupMode::Any, now).servable_response();
         match usable.and(self.entries.get(key)) {
             Some(entry) => entry.expires.min(self.idle_at(key)),
             None => now,
@@ -204,13 +208,13 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.fetches.get(key).is_some()
     }
 
-    /// Appends the keys that need [`Input::Purged`] when the purge for a write of `written`
+    /// Appends the keys that need [`CacheInput::Purged`] when the purge for a write of `written`
     /// arrives. The namespace has `key_count` keys.
-    pub fn find_purged(&self, written: KeyId, key_count: usize, purged: &mut Vec<KeyId>) {
+    pub fn find_purged(&self, written_key: KeyId, key_count: usize, purged: &mut Vec<KeyId>) {
         let by = self.rules.purge.by;
         let has_entry = |key| self.entries.get(key).is_some();
 
-        let keys = by.purged_keys(written, key_count);
+        let keys = by.purged_keys(written_key, key_count);
         let lookups_per_scan = self.entries.line_count() / LINES_PER_LOOKUP;
         if keys.len() == 1 || keys.len() < lookups_per_scan {
             purged.extend(keys.filter(|&key| {
@@ -225,12 +229,12 @@ impl<F: Copy + PartialEq> Cache<F> {
             .keys()
             .copied()
             .filter(|&key| !self.is_fetching(key));
-        let others = self.fetches.keys().chain(only_missing);
-        let known = self
+        let other_keys = self.fetches.keys().chain(only_missing);
+        let known_keys = self
             .entries
             .keys()
-            .chain(others.filter(|&key| !has_entry(key)));
-        purged.extend(known.filter(|key| key.0 % tags == written.0 % tags));
+            .chain(other_keys.filter(|&key| !has_entry(key)));
+        purged.extend(known_keys.filter(|key| key.0 % tags == written_key.0 % tags));
     }
 
     /// Loads the entry of a key into the CPU cache. The result has no meaning; pass it to
@@ -280,14 +284,14 @@ impl Clock {
 /// Changes.
 impl<F: Copy + PartialEq> Cache<F> {
     /// An empty cache.
-    pub fn new(rules: Arc<Rules>, setup: Setup) -> Cache<F> {
+    pub fn new(rules: Arc<TierRules>, setup: CacheSetup) -> Cache<F> {
         let mut cache = Cache {
             rules,
             setup,
             entries: EntryTable::default(),
             missing: FxHashMap::default(),
             fetches: Fetches::OneKey(None),
-            outdated_before: FxHashMap::default(),
+            fill_cutoffs: FxHashMap::default(),
             idle_at: FxHashMap::default(),
             timers: FxHashMap::default(),
         };
@@ -296,14 +300,14 @@ impl<F: Copy + PartialEq> Cache<F> {
     }
 
     /// Equivalent to a new cache with the same rules, but reuses the memory.
-    pub fn restart(&mut self, new_setup: Setup) {
+    pub fn restart(&mut self, new_setup: CacheSetup) {
         let Cache {
             rules: _,
             setup,
             entries,
             missing,
             fetches,
-            outdated_before,
+            fill_cutoffs: outdated_before,
             idle_at,
             timers,
         } = self;
@@ -327,30 +331,30 @@ impl<F: Copy + PartialEq> Cache<F> {
     #[must_use = "timers have to be scheduled, and observers told"]
     #[expect(clippy::inline_always, reason = "each caller needs only one arm")]
     #[inline(always)]
-    pub fn apply(&mut self, key: KeyId, input: Input<F>, now: Time) -> Change {
+    pub fn apply(&mut self, key: KeyId, input: CacheInput<F>, now: Time) -> CacheChange {
         match input {
-            Input::Request => {
+            CacheInput::Request => {
                 self.touch(key, now);
-                Change::default()
+                CacheChange::default()
             }
-            Input::FetchStarted { joinable } => {
+            CacheInput::FetchStarted { joinable } => {
                 let fetches = self.fetches.get_or_insert(key);
                 fetches.count += 1;
                 fetches.joinable = joinable.or(fetches.joinable);
-                Change::default()
+                CacheChange::default()
             }
-            Input::Fetched(fill) => self.fill(key, &fill, now),
-            Input::Written { snapshot, ttl } => self.write_through(key, snapshot, ttl, now),
-            Input::Timer { keep_running } => self.fire_timer(key, keep_running, now),
-            Input::Purged => Change {
+            CacheInput::Fetched(fill) => self.fill(key, &fill, now),
+            CacheInput::Written { response, ttl } => self.write_through(key, response, ttl, now),
+            CacheInput::Timer { keep_running } => self.fire_timer(key, keep_running, now),
+            CacheInput::Purged => CacheChange {
                 entry: self.purge(key, now),
-                ..Change::default()
+                ..CacheChange::default()
             },
-            Input::Evicted => {
+            CacheInput::Evicted => {
                 self.entries.remove_slot(key);
-                Change {
+                CacheChange {
                     entry: Some(EntryChange::Removed),
-                    ..Change::default()
+                    ..CacheChange::default()
                 }
             }
         }
@@ -366,31 +370,31 @@ impl<F: Copy + PartialEq> Cache<F> {
         // An end in the past still applies to an entry, and to what a refresh will store.
         self.setup
             .garbage_collection
-            .make_room(&mut self.idle_at, |&key, &ends| {
-                now < ends || self.entries.get(key).is_some() || self.fetches.get(key).is_some()
+            .make_room(&mut self.idle_at, |&key, &deadline| {
+                now < deadline || self.entries.get(key).is_some() || self.fetches.get(key).is_some()
             });
 
-        let ended = self.idle_at.insert(key, now + sliding_ttl);
-        if ended.is_some_and(|ended| ended <= now) {
+        let old_deadline = self.idle_at.insert(key, now + sliding_ttl);
+        if old_deadline.is_some_and(|old_deadline| old_deadline <= now) {
             self.entries.remove(key);
         }
     }
 
-    fn fill(&mut self, key: KeyId, fill: &Fill<F>, now: Time) -> Change {
+    fn fill(&mut self, key: KeyId, fill: &Fill<F>, now: Time) -> CacheChange {
         // A waiting request uses the entry now. A refresh alone doesn't keep it alive.
-        if fill.is_awaited {
+        if fill.has_waiters {
             self.touch(key, now);
         }
 
-        let mut change = Change::default();
+        let mut change = CacheChange::default();
         let is_current = self.end_fetch(key, fill);
-        if is_current && fill.snapshot.failure.is_none() {
-            if let Some(name) = fill.missing {
+        if is_current && fill.response.failure.is_none() {
+            if let Some(name) = fill.missing_name {
                 self.store_missing(key, name, fill, now);
                 return change;
             }
 
-            change = self.store(key, fill.snapshot, fill.ttl, now);
+            change = self.store(key, fill.response, fill.ttl, now);
             if self.rules.ttl_capped
                 && let Some(upstream_expiry) = fill.upstream_expiry
             {
@@ -402,11 +406,11 @@ impl<F: Copy + PartialEq> Cache<F> {
 
         if let Some(start) = fill.warm_start
             && let Some(entry) = self.entries.get(key)
-            && let Some(initial) = self
-                .rules
-                .initial_expiry(start, entry.snapshot.version, now)
+            && let Some(initial_expiry) =
+                self.rules
+                    .initial_expiry(start, entry.response.version, now)
         {
-            self.expire_by(key, initial);
+            self.expire_by(key, initial_expiry);
         }
         change
     }
@@ -415,13 +419,13 @@ impl<F: Copy + PartialEq> Cache<F> {
     /// and stays.
     #[cold]
     fn store_missing(&mut self, key: KeyId, name: VersionName, fill: &Fill<F>, now: Time) {
-        let snapshot = Snapshot {
+        let response = ReadResponse {
             kept_by: None,
-            ..fill.snapshot
+            ..fill.response
         };
-        let not_found = Snapshot {
+        let not_found = ReadResponse {
             version: Version::NONE,
-            ..snapshot
+            ..response
         };
         let Some(mut expires) =
             self.rules
@@ -439,8 +443,8 @@ impl<F: Copy + PartialEq> Cache<F> {
                 names.iter().any(|(_, entry)| now < entry.expires)
             });
         let names = self.missing.entry(key).or_default();
-        names.retain(|(other, entry)| now < entry.expires && !other.is_same(name));
-        names.push((name, TierEntry { snapshot, expires }));
+        names.retain(|(other, entry)| now < entry.expires && !other.matches(name));
+        names.push((name, TierEntry { response, expires }));
     }
 
     /// Unregisters a fetch. Returns false if a write or a purge has overtaken its result.
@@ -460,31 +464,31 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
 
         // The map is nearly always empty, and testing that is cheaper than hashing the key.
-        let cutoff = if self.outdated_before.is_empty() {
+        let cutoff = if self.fill_cutoffs.is_empty() {
             None
         } else if was_last {
-            self.outdated_before.remove(&key)
+            self.fill_cutoffs.remove(&key)
         } else {
-            self.outdated_before.get(&key).copied()
+            self.fill_cutoffs.get(&key).copied()
         };
-        cutoff.is_none_or(|cutoff| fill.snapshot.read_at >= cutoff)
+        cutoff.is_none_or(|cutoff| fill.response.read_at >= cutoff)
     }
 
     fn write_through(
         &mut self,
         key: KeyId,
-        snapshot: Snapshot,
+        response: ReadResponse,
         ttl: Option<Duration>,
         now: Time,
-    ) -> Change {
+    ) -> CacheChange {
         if self.is_fetching(key) {
-            let cutoff = self.outdated_before.entry(key).or_insert(snapshot.read_at);
-            *cutoff = snapshot.read_at.max(*cutoff);
+            let cutoff = self.fill_cutoffs.entry(key).or_insert(response.read_at);
+            *cutoff = response.read_at.max(*cutoff);
         }
 
         self.missing.remove(&key);
         self.touch(key, now);
-        self.store(key, snapshot, ttl, now)
+        self.store(key, response, ttl, now)
     }
 
     /// Replaces the entry of a key. A value that could never be served only removes the old one.
@@ -492,26 +496,26 @@ impl<F: Copy + PartialEq> Cache<F> {
     fn store(
         &mut self,
         key: KeyId,
-        snapshot: Snapshot,
+        response: ReadResponse,
         ttl: Option<Duration>,
         now: Time,
-    ) -> Change {
+    ) -> CacheChange {
         let expires = self
             .rules
-            .expiry(key, snapshot, now, ttl, self.setup.ttl_stream);
+            .expiry(key, response, now, ttl, self.setup.ttl_stream);
         let entry = if let Some(expires) = expires
-            && now < self.rules.useless_at(expires)
+            && now < self.rules.unusable_at(expires)
         {
-            self.insert(key, TierEntry { snapshot, expires }, now)
+            self.insert(key, TierEntry { response, expires }, now)
         } else {
             self.entries.remove(key);
             EntryChange::Removed
         };
 
-        Change {
+        CacheChange {
             entry: Some(entry),
             timer: self.start_timer(key, now),
-            ..Change::default()
+            ..CacheChange::default()
         }
     }
 
@@ -523,9 +527,9 @@ impl<F: Copy + PartialEq> Cache<F> {
             EntryChange::Inserted
         };
 
-        let is_large = self.entries.is_full() && self.entries.line_count() >= MIN_LINES_TO_FREE;
+        let is_large = self.entries.is_full() && self.entries.line_count() >= MIN_LINES_FOR_GC;
         if self.setup.garbage_collection.is_due(is_large) {
-            self.free_useless(now);
+            self.free_unusable(now);
         }
 
         self.entries.insert(key, entry);
@@ -534,10 +538,13 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// Frees the entries that can no longer be served for any reason.
     #[cold]
-    fn free_useless(&mut self, now: Time) {
+    fn free_unusable(&mut self, now: Time) {
         self.entries.make_room(|key, expires| {
-            now < self.rules.useless_at(expires)
-                && self.idle_at.get(&key).is_none_or(|&ends| now < ends)
+            now < self.rules.unusable_at(expires)
+                && self
+                    .idle_at
+                    .get(&key)
+                    .is_none_or(|&deadline| now < deadline)
         });
     }
 
@@ -566,26 +573,26 @@ impl<F: Copy + PartialEq> Cache<F> {
         Some(due)
     }
 
-    fn fire_timer(&mut self, key: KeyId, keep_running: bool, now: Time) -> Change {
+    fn fire_timer(&mut self, key: KeyId, keep_running: bool, now: Time) -> CacheChange {
         // The cache may have restarted since the timer was set.
         if self.timers.get(&key) != Some(&now) {
-            return Change::default();
+            return CacheChange::default();
         }
         self.timers.remove(&key);
 
-        match self.decide(key, Demand::Any, now).usable() {
-            Some(Snapshot { read_at, .. }) if keep_running => Change {
+        match self.decide(key, LookupMode::Any, now).servable_response() {
+            Some(ReadResponse { read_at, .. }) if keep_running => CacheChange {
                 timer: self.start_timer(key, now),
-                refresh: (!self.is_fetching(key)).then_some(Demand::Refresh { read_at }),
-                ..Change::default()
+                refresh: (!self.is_fetching(key)).then_some(LookupMode::Refresh { read_at }),
+                ..CacheChange::default()
             },
-            _ => Change::default(),
+            _ => CacheChange::default(),
         }
     }
 
     fn purge(&mut self, key: KeyId, now: Time) -> Option<EntryChange> {
         if self.rules.purge.lease && self.is_fetching(key) {
-            self.outdated_before.insert(key, Time::NEVER);
+            self.fill_cutoffs.insert(key, Time::NEVER);
         }
 
         let had_missing = self.missing_names(key, now).next().is_some();
@@ -616,23 +623,23 @@ mod tests {
     }
 
     fn empty_cache(options: &str) -> Cache<u32> {
-        let setup = Setup {
+        let setup = CacheSetup {
             ttl_stream: RngStream::for_trial(0, 0),
             timer_stream: RngStream::for_trial(0, 1),
             garbage_collection: GarbageCollection::WhenLarge,
             one_key_at_a_time: false,
         };
         Cache::new(
-            Arc::new(Rules::new(&toml::from_str(options).unwrap())),
+            Arc::new(TierRules::new(&toml::from_str(options).unwrap())),
             setup,
         )
     }
 
-    fn write(cache: &mut Cache<u32>, key: KeyId, snapshot: Snapshot, now: Time) {
+    fn write(cache: &mut Cache<u32>, key: KeyId, response: ReadResponse, now: Time) {
         let _ = cache.apply(
             key,
-            Input::Written {
-                snapshot,
+            CacheInput::Written {
+                response,
                 ttl: None,
             },
             now,
@@ -640,40 +647,40 @@ mod tests {
     }
 
     fn start_fetch(cache: &mut Cache<u32>, joinable: Option<u32>) {
-        let _ = cache.apply(KEY, Input::FetchStarted { joinable }, at(0));
+        let _ = cache.apply(KEY, CacheInput::FetchStarted { joinable }, at(0));
     }
 
-    fn end_fetch(cache: &mut Cache<u32>, fetch: u32, snapshot: Snapshot, now: Time) {
+    fn end_fetch(cache: &mut Cache<u32>, fetch: u32, response: ReadResponse, now: Time) {
         let fill = Fill {
             fetch: Some(fetch),
-            snapshot,
-            missing: None,
-            is_awaited: true,
+            response,
+            missing_name: None,
+            has_waiters: true,
             ttl: None,
             upstream_expiry: None,
             warm_start: None,
         };
-        let _ = cache.apply(KEY, Input::Fetched(fill), now);
+        let _ = cache.apply(KEY, CacheInput::Fetched(fill), now);
     }
 
-    fn served(cache: &Cache<u32>, now: Time) -> Option<(Snapshot, Freshness)> {
-        let hit = cache.decide(KEY, Demand::Any, now).action.hit()?;
-        Some((hit.snapshot, hit.freshness))
+    fn served(cache: &Cache<u32>, now: Time) -> Option<(ReadResponse, Freshness)> {
+        let hit = cache.decide(KEY, LookupMode::Any, now).action.hit()?;
+        Some((hit.response, hit.freshness))
     }
 
     /// A value that was read from a replica at this second.
-    fn value(secs: u64) -> Snapshot {
-        Snapshot::from_replica(Version::present(1), at(secs))
+    fn value(secs: u64) -> ReadResponse {
+        ReadResponse::from_replica(Version::present(1), at(secs))
     }
 
     /// A "not found" that was read from a replica at this second.
-    fn not_found(secs: u64) -> Snapshot {
-        Snapshot::from_replica(Version::absent(1), at(secs))
+    fn not_found(secs: u64) -> ReadResponse {
+        ReadResponse::from_replica(Version::absent(1), at(secs))
     }
 
     /// An entry is used while fill ≤ t < fill + TTL.
     #[test]
-    fn an_entry_is_fresh_from_its_fill_until_its_ttl_has_passed() {
+    fn entry_is_fresh_until_ttl_elapses() {
         let mut cache = empty_cache("ttl = '10s'");
 
         write(&mut cache, KEY, value(95), at(100));
@@ -686,24 +693,24 @@ mod tests {
     /// A fetch that read the replica at 90 s ends at 100 s, while a write passed at 95 s. The write
     /// is a value, a delete that is not cached, or a value that has expired by then.
     #[test]
-    fn a_fetch_does_not_undo_a_later_write() {
-        for (text, written, expected) in [
+    fn slow_fetch_does_not_undo_later_write() {
+        for (options, written, expected) in [
             ("ttl = '10s'", value(95), Some((value(95), Fresh))),
             ("ttl = '10s'\nnegative = false", not_found(95), None),
             ("ttl = '2s'", value(95), None),
         ] {
-            let mut cache = empty_cache(text);
+            let mut cache = empty_cache(options);
 
             start_fetch(&mut cache, Some(1));
             write(&mut cache, KEY, written, at(95));
             end_fetch(&mut cache, 1, value(90), at(100));
 
-            assert_eq!(served(&cache, at(100)), expected, "{text}");
+            assert_eq!(served(&cache, at(100)), expected, "{options}");
         }
     }
 
     #[test]
-    fn without_writes_the_last_fill_wins() {
+    fn last_fill_wins_without_writes() {
         let mut cache = empty_cache("ttl = '10s'");
 
         start_fetch(&mut cache, None);
@@ -719,7 +726,7 @@ mod tests {
 
     /// `max-age=0, stale-while-revalidate=5`: never fresh, but still served.
     #[test]
-    fn an_entry_without_ttl_is_served_while_it_is_revalidated() {
+    fn zero_ttl_entry_is_served_while_revalidating() {
         let mut cache = empty_cache("ttl = '0s'\nstale_while_revalidate = '5s'");
 
         write(&mut cache, KEY, value(0), at(0));
@@ -731,8 +738,8 @@ mod tests {
     /// `max-age=0, stale-if-error=5` (RFC 5861, section 4): served only if the origin fails. A "not
     /// found" result that must not be cached is not kept for this purpose either.
     #[test]
-    fn an_entry_without_ttl_is_served_if_the_fetch_fails() {
-        for (text, stored, fallback) in [
+    fn zero_ttl_entry_is_served_on_fetch_error() {
+        for (options, stored, fallback) in [
             ("ttl = '0s'", value(0), Some(value(0))),
             (
                 "ttl = '9s'\nnegative_ttl = '0s'",
@@ -741,47 +748,47 @@ mod tests {
             ),
             ("ttl = '0s'\nnegative = false", not_found(0), None),
         ] {
-            let mut cache = empty_cache(&format!("{text}\nstale_if_error = '5s'"));
+            let mut cache = empty_cache(&format!("{options}\nstale_if_error = '5s'"));
 
             write(&mut cache, KEY, stored, at(0));
 
             assert_eq!(served(&cache, at(0)), None);
             assert_eq!(
-                cache.decide(KEY, Demand::Any, at(4)).on_error,
+                cache.decide(KEY, LookupMode::Any, at(4)).on_error,
                 fallback,
-                "{text}"
+                "{options}"
             );
-            assert_eq!(cache.decide(KEY, Demand::Any, at(5)).on_error, None);
+            assert_eq!(cache.decide(KEY, LookupMode::Any, at(5)).on_error, None);
         }
     }
 
     /// A new key every second. Each can be served for 100 s, so the tables stay at their size for
     /// garbage collection, and the entry of 99 s ago is still there.
     #[test]
-    fn entries_are_freed_when_they_can_no_longer_be_served() {
-        for text in [
+    fn unusable_entries_are_freed() {
+        for options in [
             "ttl = '40s'\nstale_if_error = '60s'",
             "ttl = '1s'\nstale_if_error = '1000h'\nsliding_ttl = '100s'",
         ] {
-            let mut cache = empty_cache(text);
+            let mut cache = empty_cache(options);
 
             for secs in 0..20_000 {
                 write(&mut cache, KeyId(secs as u32), value(secs), at(secs));
                 let oldest = KeyId(secs.saturating_sub(99) as u32);
                 assert!(
                     cache
-                        .decide(oldest, Demand::Any, at(secs))
+                        .decide(oldest, LookupMode::Any, at(secs))
                         .on_error
                         .is_some()
                 );
             }
-            assert_eq!(cache.entries.line_count(), MIN_LINES_TO_FREE, "{text}");
-            assert!(cache.idle_at.capacity() < 2_000, "{text}");
+            assert_eq!(cache.entries.line_count(), MIN_LINES_FOR_GC, "{options}");
+            assert!(cache.idle_at.capacity() < 2_000, "{options}");
         }
     }
 
     #[test]
-    fn not_found_results_have_their_own_ttl_or_are_not_cached() {
+    fn not_found_follows_negative_caching_options() {
         let mut cache = empty_cache("ttl = '10s'\nnegative_ttl = '2s'");
         write(&mut cache, KEY, not_found(0), at(0));
         assert_eq!(served(&cache, at(1)), Some((not_found(0), Fresh)));

@@ -3,7 +3,7 @@
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, NamespaceIx};
 
-use super::{Case, Population, Stream};
+use super::{Case, ClientGroup, TrafficStream};
 use crate::workload::{ArrivalProcess, Mix, OpKind};
 
 /// The stream that brings the writes of one namespace to another, as change data capture does.
@@ -26,8 +26,8 @@ pub struct ChangeStream {
 impl Case {
     /// The streams through which changes reach this namespace, the last one first.
     pub fn streams_into(&self, index: NamespaceIx) -> impl Iterator<Item = &ChangeStream> {
-        let into = move |index: NamespaceIx| self.namespaces[index].change_stream.as_ref();
-        std::iter::successors(into(index), move |stream| into(stream.source))
+        let stream_into = move |index: NamespaceIx| self.namespaces[index].change_stream.as_ref();
+        std::iter::successors(stream_into(index), move |stream| stream_into(stream.source))
             .take(self.namespaces.len())
     }
 
@@ -37,7 +37,7 @@ impl Case {
     }
 
     /// The namespaces that receive the changes of `source`, each with its stream.
-    pub fn receivers_of_changes(
+    pub fn change_receivers(
         &self,
         source: NamespaceIx,
     ) -> impl Iterator<Item = (NamespaceIx, &ChangeStream)> {
@@ -48,27 +48,27 @@ impl Case {
     }
 }
 
-impl Population {
+impl ClientGroup {
     /// A population that stands for the writes of these clients as they arrive in `namespace` over
     /// a stream of changes; `None` if these clients do not write.
     ///
     /// The new population starts no operations itself. Its rates serve only for predictions.
-    pub fn as_changes_in(&self, namespace: NamespaceIx) -> Option<Population> {
-        let streams: Vec<Stream> = self
+    pub fn as_changes_in(&self, namespace: NamespaceIx) -> Option<ClientGroup> {
+        let streams: Vec<TrafficStream> = self
             .streams
             .iter()
-            .map(changes_of_stream)
+            .map(change_traffic)
             .filter(|stream| stream.per_second > 0.0)
             .collect();
         if streams.is_empty() {
             return None;
         }
 
-        Some(Population {
+        Some(ClientGroup {
             name: format!("changes of {}", self.name),
             namespace,
             streams,
-            mix: changes_of_mix(&self.mix),
+            mix: change_mix(&self.mix),
             trace: None,
             step: None,
             think: None,
@@ -84,24 +84,24 @@ impl Population {
 }
 
 /// The arrivals of the changes that a stream of operations causes.
-fn changes_of_stream(stream: &Stream) -> Stream {
+fn change_traffic(stream: &TrafficStream) -> TrafficStream {
     let per_second = stream.writes_per_second();
-    Stream {
+    TrafficStream {
         process: ArrivalProcess::Replayed(per_second),
         per_second,
-        mix: changes_of_mix(&stream.mix),
+        mix: change_mix(&stream.mix),
         ..stream.clone()
     }
 }
 
 /// The mix of the changes that a mix of operations causes. An update arrives as a write.
-fn changes_of_mix(mix: &Mix) -> Mix {
+fn change_mix(mix: &Mix) -> Mix {
     // A mix is built from whole counts. With this many operations, rounding hardly changes the
     // shares.
-    const OPERATIONS: f64 = 1e9;
+    const SCALE: f64 = 1e9;
 
-    let writes = (mix.share(OpKind::Write) + mix.share(OpKind::Update)) * OPERATIONS;
-    let deletes = mix.share(OpKind::Delete) * OPERATIONS;
+    let writes = (mix.fraction(OpKind::Write) + mix.fraction(OpKind::Update)) * SCALE;
+    let deletes = mix.fraction(OpKind::Delete) * SCALE;
 
     let mut counts = [0; 4];
     counts[OpKind::Write as usize] = writes as u64;

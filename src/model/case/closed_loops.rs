@@ -25,9 +25,9 @@ impl Case {
     pub fn closed_loops(&self) -> ClosedLoops {
         let mut streams = Vec::new();
         let mut loops = ClosedLoops::default();
-        for population in self.closed_loop_clients() {
-            let namespace = &self.namespaces[population.namespace];
-            for stream in &population.streams {
+        for client_group in self.closed_loop_clients() {
+            let namespace = &self.namespaces[client_group.namespace];
+            for stream in &client_group.streams {
                 if let ArrivalProcess::Closed { clients, think } = stream.process {
                     loops.clients += f64::from(clients);
                     streams.push((
@@ -40,26 +40,28 @@ impl Case {
             }
         }
 
-        let mut services = Vec::new();
-        let mut wait: f64 = 0.0;
+        let mut service_times = Vec::new();
+        let mut max_wait: f64 = 0.0;
         for (station, servers) in self.limited_stations() {
             for service in self.stations[station].mean_service.into_iter().flatten() {
-                services.push(service);
-                wait = wait.max(service * (loops.clients / f64::from(servers)).ceil());
+                service_times.push(service);
+                max_wait = max_wait.max(service * (loops.clients / f64::from(servers)).ceil());
             }
         }
-        let service = services.into_iter().reduce(f64::min).unwrap_or(0.0);
+        let min_service_time = service_times.into_iter().reduce(f64::min).unwrap_or(0.0);
 
         for (namespace, from, clients, think) in streams {
             let replicas = namespace.placement.at.iter();
-            let trips = replicas.map(|&to| self.network.median_delay(Leg::WriteRequest, from, to));
-            let round_trip = |trip: Option<Duration>| 2.0 * trip.unwrap_or_default().as_secs_f64();
+            let one_way_delays =
+                replicas.map(|&to| self.network.median_delay(Leg::WriteRequest, from, to));
+            let round_trip =
+                |one_way: Option<Duration>| 2.0 * one_way.unwrap_or_default().as_secs_f64();
 
-            let longest = round_trip(trips.clone().max()) + wait;
+            let longest = round_trip(one_way_delays.clone().max()) + max_wait;
             let shortest = if namespace.has_caches() {
                 0.0
             } else {
-                round_trip(trips.min()) + service
+                round_trip(one_way_delays.min()) + min_service_time
             };
             loops.longest_response = loops.longest_response.max(longest);
             loops.lowest_rate += clients / (think + longest);

@@ -8,10 +8,10 @@
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 
-use super::{Case, ChangeStream, Flow, FlowStep, Namespace, Population};
+use super::{Case, ChangeStream, ClientGroup, Flow, FlowStep, Namespace};
 use crate::cache::PurgeSpec;
 use crate::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
-use crate::faults::{Fault, FaultEffect, LinkImpairment, Schedule};
+use crate::faults::{Fault, FaultEffect, FaultSchedule, LinkImpairment};
 use crate::network::Leg;
 use crate::station::ServerRole;
 use crate::workload::OpKind;
@@ -20,7 +20,7 @@ use crate::workload::OpKind;
 const PLANNED_DRAWS: f64 = 1_000.0;
 
 /// Even if half of all attempts conflict, only one update in a thousand retries more often.
-const PLANNED_CONFLICTS: u8 = 10;
+const PLANNED_CAS_RETRIES: u8 = 10;
 
 /// The longest delay of each kind in one namespace.
 #[derive(Clone, Copy, Debug, Default)]
@@ -72,11 +72,11 @@ impl Delays {
     }
 
     /// Returns upper bounds that at most one of this many `draws` exceeds.
-    pub(super) fn bounded(case: &Case, index: NamespaceIx, draws: f64) -> Delays {
+    pub(super) fn upper_bounds(case: &Case, index: NamespaceIx, draws: f64) -> Delays {
         DelayEstimator {
             case,
             draws,
-            quantile: Dist::rare,
+            quantile: Dist::tail_bound,
         }
         .delays(index)
     }
@@ -102,7 +102,7 @@ impl DelayEstimator<'_> {
             edge: _,
             upper: _,
             stations: _,
-            populations: _,
+            client_groups: _,
             updates: _,
             may_fail: _,
             // It's never longer than `timeout`.
@@ -114,7 +114,7 @@ impl DelayEstimator<'_> {
             quota: _,
             limited_tiers: _,
             // The planner sets these.
-            begins: _,
+            starts_at: _,
             cooldown: _,
             exhausted: _,
             // These delay no simulated operation.
@@ -130,14 +130,14 @@ impl DelayEstimator<'_> {
             has_faults: _,
         } = namespace;
 
-        let replication = policy.rare_lag(self.draws)
-            + policy.commit_notice()
-            + policy.age_of_reads().unwrap_or_default();
+        let replication = policy.tail_lag(self.draws)
+            + policy.commit_notice_delay()
+            + policy.read_lookback().unwrap_or_default();
         let mut delays = Delays {
             timeout: timeout.unwrap_or_default(),
-            replica_service: self.service(namespace, ServerRole::Replicas),
-            cache_service: self.service(namespace, ServerRole::Edge)
-                + self.service(namespace, ServerRole::Upper),
+            replica_service: self.service_time(namespace, ServerRole::Replicas),
+            cache_service: self.service_time(namespace, ServerRole::Edge)
+                + self.service_time(namespace, ServerRole::Upper),
             replication: (replication < Duration::MAX).then_some(replication),
             ..Delays::default()
         };
@@ -150,13 +150,12 @@ impl DelayEstimator<'_> {
             overwrites: _,
         }) = change_stream
         {
-            delays.change_stream = self.longest(lag.as_ref()) + *batch;
+            delays.change_stream = self.tail_delay(lag.as_ref()) + *batch;
         }
         if let ConflictsSpec::Clock(clocks) | ConflictsSpec::HybridClock(clocks) = conflicts {
-            delays.clock_skew = clocks.usual_greatest_difference(Duration::ZERO);
-            delays.clock_drift = clocks
-                .usual_greatest_difference(self.case.duration.since(Time::ZERO))
-                - delays.clock_skew;
+            delays.clock_skew = clocks.divergence_bound(Duration::ZERO);
+            delays.clock_drift =
+                clocks.divergence_bound(self.case.duration.since(Time::ZERO)) - delays.clock_skew;
         }
         for purge in namespace.tiers().filter_map(|tier| tier.purge.as_ref()) {
             self.add_purge(&mut delays, purge);
@@ -187,7 +186,7 @@ impl DelayEstimator<'_> {
             lease: _,
         } = purge;
 
-        delays.purge = delays.purge.max(*batch + self.longest(delay.as_ref()));
+        delays.purge = delays.purge.max(*batch + self.tail_delay(delay.as_ref()));
         delays.purge_repeat = delays.purge_repeat.max(repeat_after.unwrap_or_default());
     }
 
@@ -204,10 +203,10 @@ impl DelayEstimator<'_> {
 
         match schedule {
             // A trial contains the whole incident, including its detection.
-            Schedule::At { .. } => return Duration::ZERO,
-            Schedule::Always => {}
-            Schedule::Drawn { duration, rate: _ } => {
-                delays.random_fault = delays.random_fault.max(self.longest(Some(duration)));
+            FaultSchedule::At { .. } => return Duration::ZERO,
+            FaultSchedule::Always => {}
+            FaultSchedule::Random { duration, rate: _ } => {
+                delays.random_fault = delays.random_fault.max(self.tail_delay(Some(duration)));
             }
         }
 
@@ -217,9 +216,9 @@ impl DelayEstimator<'_> {
                 impairment: LinkImpairment::Slow { added, factor },
                 ..
             } => {
-                let usual =
+                let baseline =
                     self.network_time(namespace) + delays.replica_service + delays.cache_service;
-                usual.mul_f64(factor) + added * Delays::HOPS_PER_REQUEST
+                baseline.mul_f64(factor) + added * Delays::HOPS_PER_REQUEST
             }
             FaultEffect::Clock { ahead, .. } => {
                 delays.clock_skew += Duration::from_nanos_f64(ahead.abs());
@@ -233,8 +232,8 @@ impl DelayEstimator<'_> {
         }
     }
 
-    fn add_clients(&self, delays: &mut Delays, clients: &Population, request: Duration) {
-        let Population {
+    fn add_clients(&self, delays: &mut Delays, clients: &ClientGroup, request: Duration) {
+        let ClientGroup {
             step,
             expires,
             sessions,
@@ -256,7 +255,7 @@ impl DelayEstimator<'_> {
             read_keys: _,
             write_keys: _,
             miss_writers: _,
-            fills_misses_of: _,
+            fills_misses_for: _,
         } = clients;
 
         let operation = match step {
@@ -272,14 +271,14 @@ impl DelayEstimator<'_> {
         delays.attempt = delays.attempt.max(self.attempt_time(clients, request));
         delays.timeout = delays.timeout.max(timeout.unwrap_or_default());
         delays.pin = delays.pin.max(pin.unwrap_or_default());
-        delays.expiry = delays.expiry.max(self.longest(expires.as_ref()));
+        delays.expiry = delays.expiry.max(self.tail_delay(expires.as_ref()));
     }
 
-    fn attempt_time(&self, clients: &Population, request: Duration) -> Duration {
-        request + self.within_trial(self.longest(clients.access_delay.as_ref()) * 2)
+    fn attempt_time(&self, clients: &ClientGroup, request: Duration) -> Duration {
+        request + self.cap_at_trial_duration(self.tail_delay(clients.access_delay.as_ref()) * 2)
     }
 
-    fn operation_time(&self, clients: &Population, request: Duration) -> Duration {
+    fn operation_time(&self, clients: &ClientGroup, request: Duration) -> Duration {
         let namespace = &self.case.namespaces[clients.namespace];
 
         let mut time = self.attempt_time(clients, request);
@@ -296,10 +295,10 @@ impl DelayEstimator<'_> {
             time += retry_time(time.max(timeout), retries);
         }
 
-        if clients.mix.share(OpKind::Update) > 0.0 {
-            time = time * 2 + self.longest(clients.think.as_ref());
+        if clients.mix.fraction(OpKind::Update) > 0.0 {
+            time = time * 2 + self.tail_delay(clients.think.as_ref());
             if let UpdatesSpec::CompareAndSet(mut retries) = namespace.updates {
-                retries.retries = retries.retries.min(PLANNED_CONFLICTS);
+                retries.retries = retries.retries.min(PLANNED_CAS_RETRIES);
                 time += retry_time(time, retries);
             }
         }
@@ -310,7 +309,7 @@ impl DelayEstimator<'_> {
         let mut time = Duration::ZERO;
         for step in &flow.steps {
             let FlowStep {
-                population,
+                client_group,
                 after,
                 retries,
                 fallback,
@@ -327,8 +326,8 @@ impl DelayEstimator<'_> {
                 requirement: _,
             } = step;
 
-            let attempt = self.operation_time(&self.case.populations[*population], request);
-            time += self.longest(after.as_ref()) + attempt;
+            let attempt = self.operation_time(&self.case.client_groups[*client_group], request);
+            time += self.tail_delay(after.as_ref()) + attempt;
             if let Some(retries) = *retries {
                 time += retry_time(attempt, retries);
             }
@@ -343,9 +342,9 @@ impl DelayEstimator<'_> {
     fn network_time(&self, namespace: &Namespace) -> Duration {
         let case = self.case;
         let clients = namespace
-            .populations
+            .client_groups
             .iter()
-            .flat_map(|&index| &case.populations[index].at);
+            .flat_map(|&index| &case.client_groups[index].at);
         let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
 
         // The way through one replica is at least as long as any direct link.
@@ -353,33 +352,33 @@ impl DelayEstimator<'_> {
         let mut hop = Duration::ZERO;
         for &other in clients.chain(uppers).chain(&namespace.placement.at) {
             for leg in Leg::ALL {
-                hop = hop.max(case.network.link_delay(leg, other, hub).least());
+                hop = hop.max(case.network.link_delay(leg, other, hub).min_delay());
             }
         }
 
-        self.within_trial(
-            hop * Delays::HOPS_PER_REQUEST + case.network.rare_extra_delay(self.draws),
+        self.cap_at_trial_duration(
+            hop * Delays::HOPS_PER_REQUEST + case.network.extra_delay_tail_bound(self.draws),
         )
     }
 
     /// Caps a network delay. A trial that's shorter than one message has no steady state to reach.
-    fn within_trial(&self, delay: Duration) -> Duration {
+    fn cap_at_trial_duration(&self, delay: Duration) -> Duration {
         delay.min(self.case.duration.since(Time::ZERO))
     }
 
     /// Sums the longest service times of a role's two kinds of work.
-    fn service(&self, namespace: &Namespace, role: ServerRole) -> Duration {
+    fn service_time(&self, namespace: &Namespace, role: ServerRole) -> Duration {
         let [first, second] = role.kinds().map(|kind| {
             (0..namespace.stations.len())
                 .filter_map(|at| namespace.station(role, kind, LocationIx::from_position(at)))
-                .map(|station| self.longest(self.case.stations[station].service.of(kind)))
+                .map(|station| self.tail_delay(self.case.stations[station].service.get(kind)))
                 .max()
                 .unwrap_or_default()
         });
         first + second
     }
 
-    fn longest(&self, delay: Option<&Dist<Duration>>) -> Duration {
+    fn tail_delay(&self, delay: Option<&Dist<Duration>>) -> Duration {
         delay.map_or(Duration::ZERO, |delay| (self.quantile)(delay, self.draws))
     }
 }
@@ -387,10 +386,10 @@ impl DelayEstimator<'_> {
 /// Returns the time that all retries and their backoff add to a first attempt.
 fn retry_time(attempt: Duration, retries: Retries) -> Duration {
     let mean_backoff: f64 = (0..retries.retries)
-        .map(|earlier| retries.mean_backoff_nanos(earlier))
+        .map(|prior_retries| retries.mean_backoff_nanos(prior_retries))
         .sum();
     attempt * retries.retries.into()
-        + Duration::from_nanos_f64((1.0 + retries.jitter.share()) * mean_backoff)
+        + Duration::from_nanos_f64((1.0 + retries.jitter.fraction()) * mean_backoff)
 }
 
 /// Returns the value that one of this many `draws` exceeds, or a rarer one if that carries much of
@@ -406,10 +405,10 @@ fn planned_quantile(delay: &Dist<Duration>, draws: f64) -> Duration {
         .sum();
 
     let (mut tail, mut tail_mean) = (0.0, 0.0);
-    let found = points.iter().find(|point| {
+    let cutoff = points.iter().find(|point| {
         tail += point.probability;
         tail_mean += point.probability * point.value;
         tail * draws >= 1.0 || (tail * MAX_DRAWS >= 1.0 && tail_mean > MAX_OMITTED_MEAN * mean)
     });
-    Duration::from_nanos_f64(found.map_or(0.0, |point| point.value))
+    Duration::from_nanos_f64(cutoff.map_or(0.0, |point| point.value))
 }

@@ -3,13 +3,13 @@
 use edgelag_base::{LocationIx, NamespaceIx};
 
 use crate::case::Case;
-use crate::faults::{ClientsOfSite, FaultEffect};
+use crate::faults::{FaultEffect, SiteClients};
 
 impl Case {
     /// Iterates over the locations that can serve a namespace's clients, possibly with repeats.
     pub fn entry_locations(&self, index: NamespaceIx) -> impl Iterator<Item = LocationIx> + Clone {
-        let own = self.clients(index).flat_map(|clients| &clients.at);
-        own.chain(&self.namespaces[index].standby).copied()
+        let homes = self.clients(index).flat_map(|clients| &clients.at);
+        homes.chain(&self.namespaces[index].standby).copied()
     }
 
     /// Sets each namespace's [`standby`](crate::case::Namespace::standby) locations.
@@ -26,43 +26,43 @@ impl Case {
     fn standby_locations(&self, index: NamespaceIx) -> Vec<LocationIx> {
         let namespace = &self.namespaces[index];
         let homes: Vec<LocationIx> = self.entry_locations(index).collect();
-        let holders = namespace
+        let data_replicas = namespace
             .placement
             .replicas()
             .filter(|&replica| !namespace.policy.is_arbiter(replica));
-        let regions = holders
-            .map(|replica| namespace.placement.location_of(replica))
+        let regions = data_replicas
+            .map(|replica| namespace.placement.enclosing_location(replica))
             .collect::<Vec<_>>();
 
         // An outage of locations that the namespace doesn't use must not change its results.
         let is_used = |at: &LocationIx| homes.contains(at) || regions.contains(at);
-        let related = self.faults.iter().filter(|fault| match &fault.effect {
+        let relevant_faults = self.faults.iter().filter(|fault| match &fault.effect {
             FaultEffect::Site { at, .. } => at.iter().any(is_used),
             _ => true,
         });
-        let has_several_faults = related.count() > 1;
+        let has_several_faults = relevant_faults.count() > 1;
 
         let mut targets = Vec::new();
         for fault in &self.faults {
             let FaultEffect::Site {
-                at: closed,
-                clients: ClientsOfSite::NextNearest,
+                at: down_locations,
+                clients: SiteClients::NextNearest,
                 ..
             } = &fault.effect
             else {
                 continue;
             };
 
-            for &home in closed.iter().filter(|at| homes.contains(at)) {
+            for &home in down_locations.iter().filter(|at| homes.contains(at)) {
                 // Another fault may rule out the nearest location.
-                let is_open = |at: &LocationIx| !closed.contains(at);
+                let is_up = |at: &LocationIx| !down_locations.contains(at);
                 if has_several_faults {
-                    targets.extend(regions.iter().copied().filter(is_open));
+                    targets.extend(regions.iter().copied().filter(is_up));
                     break;
                 }
 
-                let open = homes.iter().chain(&regions).copied().filter(is_open);
-                targets.extend(open.min_by_key(|&other| self.nearness(home, other)));
+                let candidates = homes.iter().chain(&regions).copied().filter(is_up);
+                targets.extend(candidates.min_by_key(|&other| self.distance_key(home, other)));
             }
         }
 

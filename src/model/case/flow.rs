@@ -1,13 +1,13 @@
 //! Flows: what a user does in several steps, and what a later step requires of an earlier one.
 //!
-//! Each step is a [`Population`] with one namespace, so that loads, costs and checks treat it like
+//! Each step is a [`ClientGroup`] with one namespace, so that loads, costs and checks treat it like
 //! any other traffic. The population of the first step has the arrivals. The streams of later steps
 //! only state their rates.
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Duration, FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx};
+use edgelag_base::{ClientGroupIx, Duration, FlowIx, KeyId, LocationIx, NamespaceIx};
 
-use super::{Case, MetricSelector, Population};
+use super::{Case, ClientGroup, MetricSelector};
 use crate::conflicts::{Retries, UpdatesSpec};
 use crate::replication::StrongRead;
 use crate::workload::{HomeKeys, OpKind};
@@ -41,7 +41,7 @@ edgelag_base::named! {
 #[derive(Clone, Debug)]
 pub struct FlowStep {
     /// The population that sends it.
-    pub population: PopulationIx,
+    pub client_group: ClientGroupIx,
     /// The namespace of that population.
     pub namespace: NamespaceIx,
     /// What it does.
@@ -104,7 +104,7 @@ pub struct ItemKey {
     /// The position among the keys of an item in that namespace.
     pub index: u16,
     /// The number of those keys.
-    pub of: u16,
+    pub keys_per_item: u16,
 }
 
 /// The number of an item, from 0.
@@ -113,13 +113,13 @@ pub struct Item(pub u32);
 
 impl ItemKey {
     /// This key of an item.
-    pub fn of_item(self, item: Item) -> KeyId {
-        KeyId(item.0 * u32::from(self.of) + u32::from(self.index))
+    pub fn for_item(self, item: Item) -> KeyId {
+        KeyId(item.0 * u32::from(self.keys_per_item) + u32::from(self.index))
     }
 
     /// The item to which a key of the namespace belongs.
-    pub fn item_of(self, key: KeyId) -> Item {
-        Item(key.0 / u32::from(self.of))
+    pub fn item_for(self, key: KeyId) -> Item {
+        Item(key.0 / u32::from(self.keys_per_item))
     }
 }
 
@@ -152,7 +152,7 @@ impl Flow {
     }
 
     /// The position of the first step that writes this key of its item, if any does.
-    pub fn step_that_writes(&self, key: ItemKey) -> Option<usize> {
+    pub fn first_step_writing(&self, key: ItemKey) -> Option<usize> {
         self.steps
             .iter()
             .position(|step| step.kind != OpKind::Read && step.key == key)
@@ -160,7 +160,7 @@ impl Flow {
 
     /// Whether it writes both keys, so that their versions belong together.
     pub fn changes_both(&self, a: ItemKey, b: ItemKey) -> bool {
-        self.step_that_writes(a).is_some() && self.step_that_writes(b).is_some()
+        self.first_step_writing(a).is_some() && self.first_step_writing(b).is_some()
     }
 
     /// Whether the step at this position must find what the flow itself has written.
@@ -190,11 +190,11 @@ impl Flow {
     }
 }
 
-impl Population {
+impl ClientGroup {
     /// Whether its operations begin when an earlier step has ended or a read has missed, and not at
     /// the arrivals of its streams.
     pub fn is_triggered(&self) -> bool {
-        self.step.is_some_and(|step| step.index > 0) || self.fills_misses_of.is_some()
+        self.step.is_some_and(|step| step.index > 0) || self.fills_misses_for.is_some()
     }
 
     /// Returns true if key popularity shifts during the day, because keys have homes whose traffic
@@ -203,7 +203,7 @@ impl Population {
         let mut choices = self.read_keys.iter().chain(&self.write_keys);
         self.streams
             .iter()
-            .any(|stream| stream.process.follows_day())
+            .any(|stream| stream.process.has_daily_cycle())
             && choices.any(|keys| {
                 keys.home
                     .as_ref()
@@ -222,11 +222,11 @@ impl Case {
     }
 
     /// All flows, or the one that a selection names.
-    pub fn selected_flows(&self, selection: &MetricSelector) -> Vec<&Flow> {
-        let client = selection.flow.as_ref();
+    pub fn selected_flows(&self, selector: &MetricSelector) -> Vec<&Flow> {
+        let flow_name = selector.flow.as_ref();
         self.flows
             .iter()
-            .filter(|flow| client.is_none_or(|name| *name == flow.name))
+            .filter(|flow| flow_name.is_none_or(|name| *name == flow.name))
             .collect()
     }
 
@@ -238,7 +238,7 @@ impl Case {
         };
 
         let earlier = &flow.steps[requirement.step];
-        let starts = &self.populations[flow.steps[0].population].at;
+        let starts = &self.client_groups[flow.steps[0].client_group].at;
         starts.iter().all(|&start| {
             let expected = earlier.session(start, earlier.at.first().copied().unwrap_or(start));
             [earlier, step].iter().all(|step| {
@@ -271,7 +271,9 @@ impl Case {
             .any(|(index, step)| match cause {
                 FlowFailure::Error => self.namespaces[step.namespace].may_fail,
                 _ if self.compared_keys(flow, index).is_none() => false,
-                FlowFailure::TooNew => step.requirement.is_some_and(|it| it.keep.is_some()),
+                FlowFailure::TooNew => step
+                    .requirement
+                    .is_some_and(|requirement| requirement.keep.is_some()),
                 FlowFailure::TooOld => !flow.requires_own_write(index),
                 FlowFailure::ReadYourWrites => flow.requires_own_write(index),
             })
@@ -284,37 +286,37 @@ impl Case {
         let earlier = &flow.steps[step.requirement?.step];
 
         let mut flows = self.flows.iter();
-        let are_changed = flows.any(|change| change.changes_both(earlier.key, step.key))
-            || self.has_writers_without_steps(step.key.origin);
-        are_changed.then_some([earlier.key, step.key])
+        let has_writers = flows.any(|change| change.changes_both(earlier.key, step.key))
+            || self.has_non_flow_writers(step.key.origin);
+        has_writers.then_some([earlier.key, step.key])
     }
 
     /// Whether clients without `steps` write to this namespace.
-    pub fn has_writers_without_steps(&self, namespace: NamespaceIx) -> bool {
+    pub fn has_non_flow_writers(&self, namespace: NamespaceIx) -> bool {
         self.clients(namespace)
             .any(|clients| clients.step.is_none() && clients.writes_per_second() > 0.0)
     }
 
     /// The step that a population takes, if it belongs to a flow.
-    pub fn step_of(&self, population: &Population) -> Option<&FlowStep> {
-        let StepRef { flow, index } = population.step?;
+    pub fn step_for(&self, client_group: &ClientGroup) -> Option<&FlowStep> {
+        let StepRef { flow, index } = client_group.step?;
         Some(&self.flows[flow].steps[index])
     }
 
     /// Returns true if a population takes a step whose key is independent of the first step's.
-    pub fn draws_own_item(&self, population: &Population) -> bool {
-        self.step_of(population)
+    pub fn draws_own_item(&self, client_group: &ClientGroup) -> bool {
+        self.step_for(client_group)
             .is_some_and(|step| step.item_draw > 0)
     }
 
     /// The population whose arrivals lead to the operations of this one: that of the first step of
     /// its flow, the one whose misses it fills, or else itself.
-    pub fn arriving<'a>(&'a self, population: &'a Population) -> &'a Population {
-        match population.step {
-            Some(step) => &self.populations[self.flows[step.flow].steps[0].population],
-            None => population
-                .fills_misses_of
-                .map_or(population, |readers| &self.populations[readers]),
+    pub fn arrival_source<'a>(&'a self, client_group: &'a ClientGroup) -> &'a ClientGroup {
+        match client_group.step {
+            Some(step) => &self.client_groups[self.flows[step.flow].steps[0].client_group],
+            None => client_group
+                .fills_misses_for
+                .map_or(client_group, |readers| &self.client_groups[readers]),
         }
     }
 }

@@ -8,8 +8,8 @@ use thiserror::Error;
 
 use edgelag_base::{LocationIx, Time};
 
-use super::{Case, LocationFilter, Namespace, Population};
-use crate::faults::{Fault, FaultEffect, FaultKind, Schedule};
+use super::{Case, ClientGroup, LocationFilter, Namespace};
+use crate::faults::{Fault, FaultEffect, FaultKind, FaultSchedule};
 use crate::workload::ArrivalProcess;
 
 /// A fault, a traffic peak, or a cold start.
@@ -23,7 +23,7 @@ pub struct Incident {
     /// Where it happens; empty if everywhere. See [`Case::fault_locations`] for faults.
     pub locations: Vec<LocationIx>,
     /// When it happens.
-    pub timing: Timing,
+    pub timing: IncidentTiming,
     /// Whether it's a fault with a start but no end.
     pub is_permanent: bool,
 }
@@ -32,8 +32,8 @@ impl Incident {
     /// Returns the scheduled periods, of which constant and random faults have none.
     pub fn periods(&self) -> &[Range<Time>] {
         match &self.timing {
-            Timing::Fixed(periods) => periods,
-            Timing::Constant | Timing::Random => &[],
+            IncidentTiming::Fixed(periods) => periods,
+            IncidentTiming::Constant | IncidentTiming::Random => &[],
         }
     }
 }
@@ -62,7 +62,7 @@ impl IncidentKind {
 
 /// When an incident is active.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Timing {
+pub enum IncidentTiming {
     /// In these periods, in every trial. They are in order of time, and cut at the end of the
     /// trial.
     Fixed(Vec<Range<Time>>),
@@ -161,15 +161,15 @@ impl Case {
                 name: peak.name.clone(),
                 kind: IncidentKind::Peak,
                 locations: Vec::new(),
-                timing: Timing::Fixed(periods),
+                timing: IncidentTiming::Fixed(periods),
                 is_permanent: false,
             });
         }
 
-        for population in &self.populations {
+        for client_group in &self.client_groups {
             // Later steps only repeat the bursts of the first one.
-            if !population.is_triggered() {
-                incidents.extend(self.peaks_of(population));
+            if !client_group.is_triggered() {
+                incidents.extend(self.burst_incidents(client_group));
             }
         }
 
@@ -183,7 +183,7 @@ impl Case {
                 name: "cold-start".to_owned(),
                 kind: IncidentKind::ColdStart,
                 locations: Vec::new(),
-                timing: Timing::Fixed(vec![instant]),
+                timing: IncidentTiming::Fixed(vec![instant]),
                 is_permanent: false,
             });
         }
@@ -199,8 +199,8 @@ impl Case {
         let mut incidents = self.incidents();
         incidents.retain(|incident| {
             incident.periods().iter().any(|period| {
-                let strikes_at_once = period.start == self.warmup && !incident.kind.is_peak();
-                strikes_at_once || is_inside(period.start) || is_inside(period.end)
+                let starts_immediately = period.start == self.warmup && !incident.kind.is_peak();
+                starts_immediately || is_inside(period.start) || is_inside(period.end)
             })
         });
         incidents
@@ -212,13 +212,14 @@ impl Case {
 
     /// The clients on the two sides of a partition, the side that the fault names first; `None`
     /// unless the case has exactly one partition, at a fixed time and with clients on both sides.
-    pub fn sides(&self) -> Option<[LocationFilter; 2]> {
-        let is_partition = |it: &Incident| it.kind == IncidentKind::Fault(FaultKind::Partition);
+    pub fn partition_sides(&self) -> Option<[LocationFilter; 2]> {
+        let is_partition =
+            |incident: &Incident| incident.kind == IncidentKind::Fault(FaultKind::Partition);
         let partitions: Vec<Incident> = self.incidents().into_iter().filter(is_partition).collect();
         let [
             Incident {
                 locations,
-                timing: Timing::Fixed(_) | Timing::Constant,
+                timing: IncidentTiming::Fixed(_) | IncidentTiming::Constant,
                 ..
             },
         ] = &partitions[..]
@@ -226,7 +227,11 @@ impl Case {
             return None;
         };
 
-        let clients: IndexSet<_> = self.populations.iter().flat_map(|it| &it.at).collect();
+        let clients: IndexSet<_> = self
+            .client_groups
+            .iter()
+            .flat_map(|group| &group.at)
+            .collect();
         let (inside, outside): (Vec<_>, Vec<_>) =
             clients.into_iter().partition(|at| locations.contains(at));
         if inside.is_empty() || outside.is_empty() {
@@ -243,13 +248,15 @@ impl Case {
     fn fault_incident(&self, parts: &[Fault]) -> Incident {
         let fault = &parts[0];
         let timing = match fault.schedule {
-            Schedule::Always => Timing::Constant,
-            Schedule::At { from, .. } if from >= self.duration => Timing::Fixed(Vec::new()),
-            Schedule::At { from, until } => {
-                let period = from..until.min(self.duration);
-                Timing::Fixed(vec![period])
+            FaultSchedule::Always => IncidentTiming::Constant,
+            FaultSchedule::At { from, .. } if from >= self.duration => {
+                IncidentTiming::Fixed(Vec::new())
             }
-            Schedule::Drawn { .. } => Timing::Random,
+            FaultSchedule::At { from, until } => {
+                let period = from..until.min(self.duration);
+                IncidentTiming::Fixed(vec![period])
+            }
+            FaultSchedule::Random { .. } => IncidentTiming::Random,
         };
 
         Incident {
@@ -262,7 +269,7 @@ impl Case {
             timing,
             is_permanent: matches!(
                 fault.schedule,
-                Schedule::At {
+                FaultSchedule::At {
                     until: Time::NEVER,
                     ..
                 }
@@ -274,7 +281,7 @@ impl Case {
     /// does not contain all locations. The list is empty if the fault strikes everywhere.
     pub fn fault_locations(&self, fault: &Fault) -> Vec<LocationIx> {
         match &fault.effect {
-            FaultEffect::Link { ends, .. } => ends.named_end(),
+            FaultEffect::Link { ends, .. } => ends.targeted_locations(),
             FaultEffect::Site { at, .. }
             | FaultEffect::Replicas { at, .. }
             | FaultEffect::Slow { at, .. }
@@ -284,22 +291,22 @@ impl Case {
                 let replicas = namespaces
                     .iter()
                     .flat_map(|&namespace| &self.namespaces[namespace].placement.at);
-                let distinct: IndexSet<LocationIx> = replicas.copied().collect();
-                distinct.into_iter().collect()
+                let locations: IndexSet<LocationIx> = replicas.copied().collect();
+                locations.into_iter().collect()
             }
         }
     }
 
     /// The bursts and flash crowds of a population.
-    fn peaks_of(&self, population: &Population) -> Vec<Incident> {
+    fn burst_incidents(&self, client_group: &ClientGroup) -> Vec<Incident> {
         let mut peaks: Vec<Incident> = Vec::new();
-        for stream in &population.streams {
+        for stream in &client_group.streams {
             let ArrivalProcess::Pulses { pulses, .. } = &stream.process else {
                 continue;
             };
             let (name, kind) = match &stream.crowd {
                 Some(crowd) => (&crowd.name, IncidentKind::FlashCrowd),
-                None => (&population.name, IncidentKind::Bursts),
+                None => (&client_group.name, IncidentKind::Bursts),
             };
 
             // The streams of one peak follow one another, one for each location.
@@ -311,7 +318,7 @@ impl Case {
                     name: name.clone(),
                     kind,
                     locations: vec![stream.location],
-                    timing: Timing::Fixed(pulses.periods(self.duration)),
+                    timing: IncidentTiming::Fixed(pulses.periods(self.duration)),
                     is_permanent: false,
                 }),
             }

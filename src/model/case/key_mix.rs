@@ -7,7 +7,7 @@ use super::Case;
 use crate::workload::{OpKind, Popularity};
 
 /// Smaller shares are rounding errors.
-const MIN_SHARE: f64 = 1e-9;
+const MIN_WEIGHT: f64 = 1e-9;
 
 /// The popularities by which the clients of a namespace choose their keys, each with its share of
 /// the operations.
@@ -29,16 +29,16 @@ impl<'a> KeyMix<'a> {
         // At first, the weights are operations per second.
         let mut components = Vec::new();
         let mut total_rate = 0.0;
-        for population in case.clients(namespace) {
+        for client_group in case.clients(namespace) {
             for kind in [OpKind::Read, OpKind::Update] {
-                let rate: f64 = population
+                let rate: f64 = client_group
                     .streams
                     .iter()
-                    .map(|stream| stream.per_second * stream.mix.share(kind))
+                    .map(|stream| stream.per_second * stream.mix.fraction(kind))
                     .sum();
 
                 total_rate += rate;
-                if let Some(keys) = population.keys_for(kind)
+                if let Some(keys) = client_group.keys_for(kind)
                     && rate > 0.0
                 {
                     add_weight(&mut components, &keys.popularity, rate);
@@ -51,34 +51,35 @@ impl<'a> KeyMix<'a> {
         }
 
         // All other operations follow the popularity of the namespace.
-        let assigned: f64 = components.iter().map(|component| component.weight).sum();
+        let assigned_weight: f64 = components.iter().map(|component| component.weight).sum();
         let remainder = WeightedPopularity {
             popularity: case.namespaces[namespace].catalog.popularity(),
-            weight: 1.0 - assigned,
+            weight: 1.0 - assigned_weight,
         };
         components.insert(0, remainder);
 
-        components.retain(|component| component.weight > MIN_SHARE);
+        components.retain(|component| component.weight > MIN_WEIGHT);
         KeyMix { components }
     }
 
     /// The expected number of distinct keys among this many operations, if all begin within
     /// `within`. If the clients use different keys, it is an upper bound.
-    pub fn expected_distinct(&self, operations: f64, within: Duration) -> f64 {
-        if let [only] = self.components[..] {
-            return only.popularity.expected_distinct(operations, within);
+    pub fn expected_distinct(&self, operations: f64, window: Duration) -> f64 {
+        if let [component] = self.components[..] {
+            return component.popularity.expected_distinct(operations, window);
         }
 
         let without_overlap: f64 = self
             .components
             .iter()
-            .map(|part| {
-                part.popularity
-                    .expected_distinct(operations * part.weight, within)
+            .map(|component| {
+                component
+                    .popularity
+                    .expected_distinct(operations * component.weight, window)
             })
             .sum();
-        let all_keys = self.components[0].popularity.count();
-        without_overlap.min(f64::from(all_keys))
+        let key_count = self.components[0].popularity.count();
+        without_overlap.min(f64::from(key_count))
     }
 }
 
@@ -89,11 +90,11 @@ fn add_weight<'a>(
     popularity: &'a Popularity,
     weight: f64,
 ) {
-    let known = components
+    let existing = components
         .iter_mut()
         .find(|component| std::ptr::eq(component.popularity, popularity));
 
-    match known {
+    match existing {
         Some(component) => component.weight += weight,
         None => components.push(WeightedPopularity { popularity, weight }),
     }

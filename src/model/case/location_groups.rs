@@ -11,14 +11,18 @@ impl Case {
     pub fn location_groups(&self) -> Vec<Vec<LocationIx>> {
         let mut partition = LocationPartition::new(self.locations.len());
         for upper in self.upper_tiers() {
-            join_users_of_same_cache(&mut partition, upper);
+            merge_by_shared_cache(&mut partition, upper);
         }
         if self.has_shared_caches() {
-            self.join_users_of_same_capacity(&mut partition);
+            self.merge_by_shared_capacity(&mut partition);
         }
 
         let mut groups = partition.into_groups();
-        groups.retain(|group| group.iter().any(|&location| self.has_reports(location)));
+        groups.retain(|group| {
+            group
+                .iter()
+                .any(|&location| self.has_measurements(location))
+        });
         groups
     }
 
@@ -30,37 +34,38 @@ impl Case {
 
     /// Joins all locations whose upper caches stand at the same location, even if the caches belong
     /// to different namespaces. Such caches share the capacity of that location.
-    fn join_users_of_same_capacity(&self, partition: &mut LocationPartition) {
+    fn merge_by_shared_capacity(&self, partition: &mut LocationPartition) {
         let mut first_user_at = vec![None; self.locations.len()];
 
         for upper in self.upper_tiers() {
             for (user, &cache) in upper.serving.iter().enumerate() {
                 let cache_location = upper.at[usize::from(cache)];
                 let first_user = *first_user_at[cache_location].get_or_insert(user);
-                partition.join(user, first_user);
+                partition.merge(user, first_user);
             }
         }
     }
 
     /// Whether simulating the reads yields any measurements for a location.
-    fn has_reports(&self, location: LocationIx) -> bool {
+    fn has_measurements(&self, location: LocationIx) -> bool {
         let reads = self
             .namespaces
             .iter()
             .any(|namespace| namespace.visibility.reads_at(location));
 
         // Limited caches report their entries even if only writes fill them.
-        let is_limited = |it: &Namespace| it.limited_caches(Tier::Edge, location).is_some();
+        let is_limited =
+            |namespace: &Namespace| namespace.limited_caches(Tier::Edge, location).is_some();
         reads || self.namespaces.iter().any(is_limited)
     }
 }
 
-fn join_users_of_same_cache(partition: &mut LocationPartition, upper: &UpperTier) {
-    let mut first_user_of = vec![None; upper.at.len()];
+fn merge_by_shared_cache(partition: &mut LocationPartition, upper: &UpperTier) {
+    let mut first_user_by_cache = vec![None; upper.at.len()];
 
     for (user, &cache) in upper.serving.iter().enumerate() {
-        let first_user = *first_user_of[usize::from(cache)].get_or_insert(user);
-        partition.join(user, first_user);
+        let first_user = *first_user_by_cache[usize::from(cache)].get_or_insert(user);
+        partition.merge(user, first_user);
     }
 }
 
@@ -79,7 +84,7 @@ impl LocationPartition {
     }
 
     /// Adds the whole group of `location` to the group of `target`.
-    fn join(&mut self, location: usize, target: usize) {
+    fn merge(&mut self, location: usize, target: usize) {
         let old_label = self.labels[location];
         let new_label = self.labels[target];
 

@@ -6,9 +6,10 @@
 //! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `trial_limits.rs`.
 
 mod change_stream;
+mod client_group;
 mod closed_loops;
+mod constraints;
 mod delays;
-mod dependence;
 mod failover;
 mod flow;
 mod guarantees;
@@ -17,12 +18,11 @@ mod key_mix;
 mod location_groups;
 mod metrics;
 mod namespace;
-mod needs;
 mod peaks;
-mod population;
 mod rounds;
 mod routing;
 mod sample;
+mod sampling_blockers;
 mod sessions;
 mod sharding;
 mod shortcuts;
@@ -48,31 +48,33 @@ use crate::topology::Location;
 use crate::workload::{OpKind, Peak};
 
 pub use change_stream::ChangeStream;
+pub use client_group::{ClientGroup, ClientGroupKeys, FlashCrowd, TrafficStream};
 pub use closed_loops::ClosedLoops;
 pub use delays::Delays;
 pub use flow::{Flow, FlowFailure, FlowSession, FlowStep, Item, ItemKey, Requirement, StepRef};
-pub use guarantees::Tail;
-pub use incidents::{Incident, IncidentKind, Phase, Stage, Timing, UnknownPhase};
+pub use guarantees::TailAssumption;
+pub use incidents::{Incident, IncidentKind, IncidentTiming, Phase, Stage, UnknownPhase};
 pub use key_mix::KeyMix;
 pub use metrics::{
-    Better, Combine, Coverage, EACH_LOCATION, Harm, Independent, METRICS, MetricDefinition,
-    MetricKey, MetricName, OpLabel, Prerequisite, Stat, TestedBy, Unit, WRITE_KINDS,
+    Aggregation, AlertLevel, EACH_LOCATION, IndependenceUnit, METRICS, MetricDefinition, MetricKey,
+    MetricName, OpLabel, Polarity, Prerequisite, Stat, TestedBy, TimeCoverage, Unit, WRITE_KINDS,
 };
-pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
-pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
+pub use namespace::{
+    AdjustableSetting, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan,
+};
 pub use rounds::Rounds;
 pub use sample::{
-    Band, Chooser, ItemStrata, Load, LossyPurge, QueueBias, QueueModel, QueueRules, QueueSize,
-    Ranking, RareWrites, Reach, Resource, Sample, SampledNamespace, SampledPeriod,
-    SamplingObstacle, TypicalWeights, UnknownQueue, WeightMeans, chance_of_any,
+    Band, ItemStrata, KeyChooser, Load, LossyPurge, QueueBias, QueueImpact, QueueModel, QueueRules,
+    QueueSize, Ranking, RareWrites, Resource, SampledNamespace, SampledPeriod, SamplingObstacle,
+    SamplingPlan, TypicalWeights, UnmodeledQueue, WeightMeans, occurrence_probability,
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};
 pub use slices::{SLICES, slice_width};
 pub use sweep_axis::SweepAxis;
-pub use thresholds::{LocationFilter, MetricSelector, Objective, Operator, Period, Threshold};
+pub use thresholds::{LocationFilter, MetricSelector, Objective, Operator, Threshold, TimeFilter};
 pub use time_grid::{Episode, Segment, SegmentPosition, TimeGrid};
-pub use trace::{LocationShare, Trace, TraceCounts};
+pub use trace::{LocationFraction, Trace, TraceCounts};
 pub use trial_limits::TrialLimits;
 
 /// One simulated case: a point of a sweep, a variant, or the whole scenario.
@@ -87,7 +89,7 @@ pub struct Case {
     pub rounds: Rounds,
     /// Until this time, zero or earlier, the caches fill and no request waits for a server or a
     /// link.
-    pub queues_begin: Time,
+    pub queues_start_at: Time,
     /// Whether the trial starts with empty caches instead of a steady state.
     pub starts_cold: bool,
     /// End of the warm-up. Operations that start earlier are not measured.
@@ -100,8 +102,8 @@ pub struct Case {
     pub network: Arc<Network>,
     /// The namespaces, which are simulated together, indexed by [`NamespaceIx`].
     pub namespaces: Vec<Namespace>,
-    /// The clients of all namespaces, indexed by [`PopulationIx`](edgelag_base::PopulationIx).
-    pub populations: Vec<Population>,
+    /// The clients of all namespaces, indexed by [`ClientGroupIx`](edgelag_base::ClientGroupIx).
+    pub client_groups: Vec<ClientGroup>,
     /// The operations that follow one another, indexed by [`FlowIx`](edgelag_base::FlowIx).
     pub flows: Vec<Flow>,
     /// The faults.
@@ -110,7 +112,7 @@ pub struct Case {
     /// trial. The populations already have streams for the operations that they add.
     pub peaks: Vec<Peak>,
     /// The part of the traffic that its trials simulate; all of it if `None`.
-    pub sample: Option<Arc<Sample>>,
+    pub sample: Option<Arc<SamplingPlan>>,
     /// What stops a trial.
     pub limits: TrialLimits,
     /// All pools of servers, indexed by [`StationIx`](edgelag_base::StationIx).
@@ -126,12 +128,12 @@ pub struct Case {
     /// scenario.
     pub objective: Option<Objective>,
     /// The metrics that the summary leads with, after those of the objective and the thresholds.
-    pub shown: Vec<MetricSelector>,
+    pub featured_metrics: Vec<MetricSelector>,
 }
 
 impl Case {
     /// A key that sorts locations by their distance from `from`, and equally near ones by name.
-    pub fn nearness(&self, from: LocationIx, to: LocationIx) -> (Option<Duration>, &str) {
+    pub fn distance_key(&self, from: LocationIx, to: LocationIx) -> (Option<Duration>, &str) {
         (self.network.distance(from, to), &self.locations[to].name)
     }
 
@@ -153,8 +155,8 @@ impl Case {
 
     /// Returns true if an operation that starts at this time is measured.
     #[inline]
-    pub fn measures(&self, begins: Time) -> bool {
-        (self.warmup..self.duration).contains(&begins)
+    pub fn measures(&self, started_at: Time) -> bool {
+        (self.warmup..self.duration).contains(&started_at)
     }
 
     /// Returns true if a write that commits at this time is measured. Without a cooldown, even the
@@ -166,10 +168,10 @@ impl Case {
     }
 
     /// Start time of the first clients.
-    pub fn begins(&self) -> Time {
+    pub fn starts_at(&self) -> Time {
         self.namespaces
             .iter()
-            .map(|namespace| namespace.begins)
+            .map(|namespace| namespace.starts_at)
             .min()
             .unwrap_or(Time::ZERO)
     }
@@ -177,7 +179,7 @@ impl Case {
     /// Returns when a namespace's clients send requests, from its warm-up through its cooldown.
     pub fn traffic_times(&self, index: NamespaceIx) -> Range<Time> {
         let namespace = &self.namespaces[index];
-        namespace.begins..self.duration + namespace.cooldown
+        namespace.starts_at..self.duration + namespace.cooldown
     }
 
     /// Returns when the last clients stop.
@@ -193,15 +195,15 @@ impl Case {
 
     /// How long clients start operations in a trial, including the time that isn't measured.
     pub fn simulated_span(&self) -> Duration {
-        self.traffic_end().since(self.begins())
+        self.traffic_end().since(self.starts_at())
     }
 
     /// The populations that use a namespace.
-    pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
+    pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &ClientGroup> + Clone {
         self.namespaces[namespace]
-            .populations
+            .client_groups
             .iter()
-            .map(|&index| &self.populations[index])
+            .map(|&index| &self.client_groups[index])
     }
 
     /// Yields every location that a namespace's messages can reach, possibly with repeats.
@@ -216,26 +218,26 @@ impl Case {
     }
 
     /// Clients in closed loops: when they start the next operation depends on the last answer.
-    pub fn closed_loop_clients(&self) -> impl Iterator<Item = &Population> {
-        self.populations
+    pub fn closed_loop_clients(&self) -> impl Iterator<Item = &ClientGroup> {
+        self.client_groups
             .iter()
-            .filter(|population| population.has_closed_loop())
+            .filter(|client_group| client_group.has_closed_loop())
     }
 
     /// Clients with sessions. Their operations are simulated in order of time across all locations.
-    pub fn session_clients(&self) -> impl Iterator<Item = &Population> {
-        self.populations
+    pub fn session_clients(&self) -> impl Iterator<Item = &ClientGroup> {
+        self.client_groups
             .iter()
-            .filter(|population| population.sessions.is_some())
+            .filter(|client_group| client_group.sessions.is_some())
     }
 
     /// Expected number of operations of a trial, with isolated writes, but without the operations
     /// of closed loops, whose number depends on latencies.
     pub fn operations(&self) -> f64 {
-        let by_clients: f64 = self
-            .populations
+        let client_operations: f64 = self
+            .client_groups
             .iter()
-            .map(|population| self.open_loop_operations(population))
+            .map(|client_group| self.open_loop_operations(client_group))
             .sum();
         let isolated_writes: f64 = self
             .namespaces
@@ -243,35 +245,35 @@ impl Case {
             .map(|namespace| namespace.visibility.isolated_writes as f64)
             .sum();
 
-        by_clients + isolated_writes
+        client_operations + isolated_writes
     }
 
-    fn open_loop_operations(&self, population: &Population) -> f64 {
-        let times = self.traffic_times(population.namespace);
+    fn open_loop_operations(&self, client_group: &ClientGroup) -> f64 {
+        let times = self.traffic_times(client_group.namespace);
 
-        let mut usual_per_second = 0.0;
-        let mut added_by_peaks = 0.0;
-        for stream in &population.streams {
+        let mut baseline_rate = 0.0;
+        let mut peak_operations = 0.0;
+        for stream in &client_group.streams {
             if stream.peak.is_some() {
-                added_by_peaks += stream.per_second * self.duration.as_secs_f64();
+                peak_operations += stream.per_second * self.duration.as_secs_f64();
             } else if !stream.is_closed_loop() {
-                usual_per_second += stream.per_second;
+                baseline_rate += stream.per_second;
             }
         }
-        usual_per_second * times.end.since(times.start).as_secs_f64() + added_by_peaks
+        baseline_rate * times.end.since(times.start).as_secs_f64() + peak_operations
     }
 
     /// Returns a namespace's mean reads per second at one location.
-    pub fn reads_at(&self, namespace: NamespaceIx, location: LocationIx) -> f64 {
+    pub fn read_rate_at(&self, namespace: NamespaceIx, location: LocationIx) -> f64 {
         self.clients(namespace)
-            .flat_map(|population| &population.streams)
+            .flat_map(|client_group| &client_group.streams)
             .filter(|stream| stream.location == location)
-            .map(Stream::reads_per_second)
+            .map(TrafficStream::reads_per_second)
             .sum()
     }
 
     /// Whether committed writes may be lost, because faults destroy disks or backups are promoted.
-    pub fn loses_writes(&self) -> bool {
+    pub fn may_lose_writes(&self) -> bool {
         let loses_disks = self.faults.iter().any(|fault| fault.effect.loses_disk());
         let has_lossy_failover = self
             .namespaces
@@ -286,7 +288,7 @@ impl Case {
     /// Replicas that merge count the updates that they keep instead.
     pub fn tests_for_lost_writes(&self, namespace: &Namespace) -> bool {
         let may_change_leader = namespace.has_faults && namespace.policy.election().is_some();
-        let is_tested = self.loses_writes() || may_change_leader;
+        let is_tested = self.may_lose_writes() || may_change_leader;
 
         (is_tested && !namespace.conflicts.merges()) || namespace.conflicts.uses_clocks()
     }
@@ -343,10 +345,11 @@ impl Case {
         write_through: Probability,
     ) -> Vec<LocationIx> {
         let mut locations = self.namespaces[namespace].standby.clone();
-        for population in self.clients(namespace) {
-            let reads = population.mix.share(OpKind::Read) + population.mix.share(OpKind::Update);
-            if reads > 0.0 || write_through != Probability::ZERO {
-                locations.extend_from_slice(&population.at);
+        for client_group in self.clients(namespace) {
+            let read_fraction =
+                client_group.mix.fraction(OpKind::Read) + client_group.mix.fraction(OpKind::Update);
+            if read_fraction > 0.0 || write_through != Probability::ZERO {
+                locations.extend_from_slice(&client_group.at);
             }
         }
 

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::{
-    Bytes, Duration, LocationIx, NamespaceIx, PopulationIx, Probability, Rate, Time,
+    Bytes, ClientGroupIx, Duration, LocationIx, NamespaceIx, Probability, Rate, Time,
 };
 
 use super::{ChangeStream, LimitedTiers, StationTable};
@@ -22,7 +22,7 @@ pub struct Namespace {
     pub name: String,
     /// When its clients start: before time zero, early enough for its caches to reach their
     /// long-run state.
-    pub begins: Time,
+    pub starts_at: Time,
     /// The limits of its quota that have no burst left by then.
     pub exhausted: ExhaustedLimits,
     /// How long its clients continue after the measured time, so that the last measured operations
@@ -53,7 +53,7 @@ pub struct Namespace {
     /// The replica locations without clients to which clients can fail over, ascending.
     pub standby: Vec<LocationIx>,
     /// The populations that use it, ascending.
-    pub populations: Vec<PopulationIx>,
+    pub client_groups: Vec<ClientGroupIx>,
     /// How the visibility of its writes is observed.
     pub visibility: VisibilityPlan,
     /// How conflicting writes of a key are resolved.
@@ -114,14 +114,14 @@ impl Namespace {
     }
 
     /// What customers can change, if a vendor runs its store; `None` if everything can be changed.
-    pub fn adjustable(&self) -> Option<&[Adjustable]> {
+    pub fn adjustable(&self) -> Option<&[AdjustableSetting]> {
         self.limits.as_ref()?.adjustable.as_deref()
     }
 
     /// The shortest TTL that its system allows in edge caches; zero without such a limit.
     pub fn min_ttl(&self) -> Duration {
-        let published = self.limits.as_ref().and_then(|limits| limits.min_ttl);
-        published.unwrap_or(Duration::ZERO)
+        let min_ttl = self.limits.as_ref().and_then(|limits| limits.min_ttl);
+        min_ttl.unwrap_or(Duration::ZERO)
     }
 
     /// The rules of a tier of its caches; `None` if it has no such tier.
@@ -157,13 +157,13 @@ impl Namespace {
 
     /// The rules of the tier that reads reach first; `None` without caches.
     #[inline]
-    pub fn first_rules(&self) -> Option<&TierSpec> {
+    pub fn first_tier_spec(&self) -> Option<&TierSpec> {
         self.local.as_ref().or(self.edge.as_ref())
     }
 
     /// The tier that a tier asks after a miss; `None` if it asks the replicas.
     #[inline]
-    pub fn tier_behind(&self, tier: Tier) -> Option<Tier> {
+    pub fn upstream_tier(&self, tier: Tier) -> Option<Tier> {
         match tier {
             Tier::Local if self.edge.is_some() => Some(Tier::Edge),
             Tier::Local | Tier::Edge if self.upper.is_some() => Some(Tier::Upper),
@@ -173,7 +173,7 @@ impl Namespace {
 
     /// The tier whose fetches a tier answers; `None` if it answers clients.
     #[inline]
-    pub fn tier_in_front(&self, tier: Tier) -> Option<Tier> {
+    pub fn downstream_tier(&self, tier: Tier) -> Option<Tier> {
         match tier {
             Tier::Upper if self.edge.is_some() => Some(Tier::Edge),
             Tier::Upper | Tier::Edge if self.local.is_some() => Some(Tier::Local),
@@ -280,14 +280,14 @@ pub struct VisibilityPlan {
     /// Locations that send probes.
     pub from: Vec<LocationIx>,
     /// Share of the writes that are probed.
-    pub probed_share: Probability,
+    pub probed_fraction: Probability,
     /// Number of isolated writes per trial. If there are any, `t_visibility` is estimated from them
     /// alone.
     pub isolated_writes: u64,
     /// All locations that read, or read back. The spread of a followed write is observed there.
     pub readers: Vec<LocationIx>,
     /// Share of the writes that are followed until they have spread.
-    pub followed_share: Probability,
+    pub tracked_fraction: Probability,
     /// Writes that begin later are not shown as examples. Only the quick ones among them spread
     /// within the trial.
     pub examples_until: Time,
@@ -325,7 +325,7 @@ pub struct SystemLimits {
     pub min_expiry: Option<Duration>,
     /// The settings that customers of a hosted service can change, such as `["ttl"]`. `edgelag why`
     /// tries no other changes to its caches and replicas. By default, everything is adjustable.
-    pub(crate) adjustable: Option<Vec<Adjustable>>,
+    pub(crate) adjustable: Option<Vec<AdjustableSetting>>,
     /// The preset for the vendor's more consistent product, such as `"durable-objects"`, which
     /// `edgelag why` tests as a fix; default none.
     pub alternative: Option<String>,
@@ -336,7 +336,7 @@ pub struct SystemLimits {
 /// A choice that a service gives its customers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Adjustable {
+pub enum AdjustableSetting {
     /// The TTL of edge caches, down to `min_ttl`.
     Ttl,
     /// Whether reads use the caches at all.

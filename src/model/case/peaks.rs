@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use edgelag_base::{Duration, Time};
 
-use super::{Case, Resource, Stream};
-use crate::replication::ExchangeKind;
+use super::{Case, Resource, TrafficStream};
+use crate::replication::ReplicaOpKind;
 use crate::workload::Peak;
 
 const HOUR: Duration = Duration::from_secs(3_600);
@@ -14,19 +14,25 @@ const DAY: Duration = Duration::from_nanos(24 * HOUR.as_nanos());
 impl Case {
     /// Returns the operations per second at `time`, not counting peaks.
     pub fn regular_rate_at(&self, time: Time) -> f64 {
-        let streams = self.populations.iter().flat_map(|clients| &clients.streams);
+        let streams = self
+            .client_groups
+            .iter()
+            .flat_map(|clients| &clients.streams);
         streams
             .filter(|stream| {
                 stream.peak.is_none()
-                    && (stream.process.follows_day() || stream.process.is_steady())
+                    && (stream.process.has_daily_cycle() || stream.process.is_steady())
             })
             .map(|stream| stream.process.rate_at(time))
             .sum()
     }
 
     pub fn has_daily_curve(&self) -> bool {
-        let mut streams = self.populations.iter().flat_map(|clients| &clients.streams);
-        streams.any(|stream| stream.process.follows_day())
+        let mut streams = self
+            .client_groups
+            .iter()
+            .flat_map(|clients| &clients.streams);
+        streams.any(|stream| stream.process.has_daily_cycle())
     }
 
     /// Returns the hour with the most traffic, once for each measured day. If machines get busy, only
@@ -41,11 +47,11 @@ impl Case {
             return Vec::new();
         }
 
-        let every =
+        let times_from =
             |first: Time, step| std::iter::successors(Some(first), move |&time| Some(time + step));
         let by_replica = self.replica_demands();
         let load_at = |time: Time| {
-            let utilization = |streams: &Vec<(&Stream, f64)>| {
+            let utilization = |streams: &Vec<(&TrafficStream, f64)>| {
                 streams
                     .iter()
                     .map(|(stream, cost)| cost * stream.process.rate_at(time))
@@ -57,22 +63,22 @@ impl Case {
                 .reduce(f64::max)
                 .unwrap_or_else(|| self.regular_rate_at(time))
         };
-        let traffic = |start: Time| -> f64 {
-            every(start + STEP.half(), STEP)
+        let hourly_load = |start: Time| -> f64 {
+            times_from(start + STEP.half(), STEP)
                 .take(STEPS_PER_HOUR)
                 .map(load_at)
                 .sum()
         };
         let fits = |&start: &Time| start + HOUR <= self.duration;
 
-        let starts = every(self.warmup, STEP)
+        let starts = times_from(self.warmup, STEP)
             .take(24 * STEPS_PER_HOUR)
             .take_while(fits);
         let busiest = starts
-            .map(|start| (start, traffic(start)))
+            .map(|start| (start, hourly_load(start)))
             .max_by(|(_, a), (_, b)| a.total_cmp(b));
         let first = busiest.map_or(self.warmup, |(start, _)| start);
-        every(first, DAY)
+        times_from(first, DAY)
             .take_while(fits)
             .map(|start| start..start + HOUR)
             .collect()
@@ -80,25 +86,26 @@ impl Case {
 
     /// Lists the streams of each replica whose machines could get busy under a daily curve, with the
     /// utilization that one request per second adds. It ignores caches, and treats writes as reads.
-    fn replica_demands(&self) -> Vec<Vec<(&Stream, f64)>> {
-        const BUSY: f64 = 0.5;
+    fn replica_demands(&self) -> Vec<Vec<(&TrafficStream, f64)>> {
+        const BUSY_UTILIZATION: f64 = 0.5;
 
         let mut demands = vec![Vec::new(); self.stations.len()];
-        for clients in &self.populations {
+        for clients in &self.client_groups {
             let namespace = &self.namespaces[clients.namespace];
             for stream in clients.streams.iter().filter(|stream| stream.is_regular()) {
-                for possible in namespace.policy.possible_routes(
-                    ExchangeKind::Read,
+                for candidate in namespace.policy.possible_routes(
+                    ReplicaOpKind::Read,
                     stream.location,
                     &namespace.placement,
                 ) {
-                    for station in self.replica_stations(namespace, possible.route.coordinator()) {
+                    for station in self.replica_stations(namespace, candidate.route.coordinator()) {
                         let capacity = self
                             .queue_size(Resource::Servers(station))
                             .total_concurrency();
                         demands[station].push((
                             stream,
-                            possible.share * self.stations[station].typical_service() / capacity,
+                            candidate.fraction * self.stations[station].typical_service()
+                                / capacity,
                         ));
                     }
                 }
@@ -106,27 +113,27 @@ impl Case {
         }
 
         demands.retain(|streams| {
-            let highest: f64 = streams
+            let max_utilization: f64 = streams
                 .iter()
                 .map(|(stream, cost)| cost * stream.process.max_rate())
                 .sum();
-            highest > BUSY
+            max_utilization > BUSY_UTILIZATION
                 && streams
                     .iter()
-                    .any(|(stream, _)| stream.process.follows_day())
+                    .any(|(stream, _)| stream.process.has_daily_cycle())
         });
         demands
     }
 
     /// Returns the factor by which a peak multiplies rates at `time`, or 1 outside of peaks.
     pub fn peak_factor_at(&self, time: Time) -> f64 {
-        let ended = self.peaks.partition_point(|peak| peak.until <= time);
-        let active = self.peaks.get(ended).filter(|peak| peak.from <= time);
+        let ended_count = self.peaks.partition_point(|peak| peak.until <= time);
+        let active = self.peaks.get(ended_count).filter(|peak| peak.from <= time);
         active.map_or(1.0, |peak| 1.0 + (peak.factor - 1.0) * peak.height(time))
     }
 
     /// The greatest factor by which a peak multiplies rates; 1 without peaks.
-    pub fn highest_factor(&self) -> f64 {
+    pub fn max_peak_factor(&self) -> f64 {
         let factors = self.peaks.iter().map(|peak| peak.factor);
         factors.fold(1.0, f64::max)
     }
@@ -139,7 +146,7 @@ impl Case {
     }
 
     /// The operations per second of a stream at the full height of a peak.
-    pub fn rate_at(&self, stream: &Stream, peak: &Peak) -> f64 {
+    pub fn rate_at_peak(&self, stream: &TrafficStream, peak: &Peak) -> f64 {
         match &stream.peak {
             Some(name) if *name == peak.name => stream.per_second / peak.mean_height(self.duration),
             Some(_) => 0.0,

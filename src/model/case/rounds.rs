@@ -29,11 +29,11 @@ impl Rounds {
     /// Rounds that grow from `first` trials, which must not be 0, to at most `effort` times the
     /// trials that the default budget allows.
     pub fn growing(first: u32, affordable: f64, effort: f64) -> Rounds {
-        let most = (effort * affordable).min(f64::from(TRIALS)) as u32;
+        let max_trials = (effort * affordable).min(f64::from(TRIALS)) as u32;
         let mut last = first;
         // Each look widens the intervals, so it must be worth at least half as many trials again.
-        while most >= last + last.div_ceil(2) {
-            last = most.min(GROWTH * last);
+        while max_trials >= last + last.div_ceil(2) {
+            last = max_trials.min(GROWTH * last);
         }
         Rounds {
             pilot: first,
@@ -114,20 +114,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rounds_quadruple_until_the_budget_is_spent() {
-        for (most, expected) in [
+    fn rounds_quadruple_up_to_budget() {
+        for (max_trials, expected) in [
             (14, &[10][..]),
             (15, &[10, 15]),
             (200, &[10, 40, 160]),
             (300, &[10, 40, 160, 300]),
         ] {
-            let rounds = Rounds::growing(10, f64::from(most), 1.0);
+            let rounds = Rounds::growing(10, f64::from(max_trials), 1.0);
             assert_eq!(rounds.totals().collect::<Vec<_>>(), expected);
         }
     }
 
     #[test]
-    fn an_expensive_pilot_shortens_the_first_round() {
+    fn expensive_pilot_shortens_first_round() {
         for (effort, affordable, expected) in [
             (1.0, 0.5, &[2][..]),
             (1.0, 3.0, &[3]),

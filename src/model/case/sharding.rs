@@ -2,7 +2,7 @@
 
 use edgelag_base::NamespaceIx;
 
-use crate::case::{Case, Population};
+use crate::case::{Case, ClientGroup};
 use crate::station::{Balance, Sharding};
 use crate::workload::{Popularity, PopularitySpec};
 
@@ -36,13 +36,13 @@ impl Balance {
         const MANY_KEYS_IN_SUBSET: usize = 10_000;
 
         let namespace = &case.namespaces[index];
-        let names_keys = |clients: &Population| {
+        let targets_specific_keys = |clients: &ClientGroup| {
             clients.trace.is_some() || clients.streams.iter().any(|stream| stream.key().is_some())
         };
-        let own_keys = case
+        let key_overrides = case
             .clients(index)
             .flat_map(|clients| clients.read_keys.iter().chain(&clients.write_keys));
-        let mut popularities = own_keys
+        let mut popularities = key_overrides
             .clone()
             .map(|keys| &keys.popularity)
             .chain([namespace.catalog.popularity()]);
@@ -51,15 +51,15 @@ impl Balance {
             PopularitySpec::HotSpot { keys, operations } => operations < keys,
             PopularitySpec::Latest { .. } => true,
         };
-        if case.clients(index).any(names_keys) || popularities.clone().any(is_unranked) {
+        if case.clients(index).any(targets_specific_keys) || popularities.clone().any(is_unranked) {
             return Balance::Scattered;
         }
 
         let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
-        let uses_subsets = namespace.policy.splits_keys(&namespace.placement)
-            || steps.any(|step| step.key.of > 1)
-            || own_keys.clone().any(|keys| keys.home.is_some());
-        let enough_keys = if uses_subsets {
+        let uses_subsets = namespace.policy.is_sharded(&namespace.placement)
+            || steps.any(|step| step.key.keys_per_item > 1)
+            || key_overrides.clone().any(|keys| keys.home.is_some());
+        let min_keys_per_machine = if uses_subsets {
             MANY_KEYS_IN_SUBSET
         } else {
             MANY_KEYS
@@ -71,9 +71,9 @@ impl Balance {
             )
         });
 
-        if is_uniform && namespace.catalog.count() >= enough_keys * machines as usize {
+        if is_uniform && namespace.catalog.count() >= min_keys_per_machine * machines as usize {
             Balance::Even
-        } else if uses_subsets || own_keys.clone().any(|keys| keys.order.is_some()) {
+        } else if uses_subsets || key_overrides.clone().any(|keys| keys.order.is_some()) {
             Balance::Scattered
         } else {
             Balance::Ranked

@@ -3,7 +3,7 @@
 use edgelag_base::{Bandwidth, LocationIx, NamespaceIx, StationIx};
 
 use super::{Case, Namespace};
-use crate::cache::{Capacity, Limit, Tier};
+use crate::cache::{Capacity, CapacityLimit, Tier};
 use crate::station::{ServerRole, ServiceKind, StationOwner};
 
 impl ServerRole {
@@ -60,8 +60,8 @@ pub struct LimitedTiers {
 impl LimitedCaches {
     /// Divides a capacity among the sub-caches of a tier that these namespaces use. `None` if there
     /// are no namespaces.
-    fn new(total: Capacity, tier: Tier, users: &[&Namespace]) -> Option<LimitedCaches> {
-        let count = users.first()?.tier(tier)?.sub_caches;
+    fn new(total: Capacity, tier: Tier, namespaces: &[&Namespace]) -> Option<LimitedCaches> {
+        let count = namespaces.first()?.tier(tier)?.sub_caches;
         // Each process has the whole capacity of a local cache.
         let parts = if tier == Tier::Local {
             1
@@ -69,28 +69,28 @@ impl LimitedCaches {
             u64::from(count)
         };
         let limit = match total.limit {
-            Limit::Bytes(bytes) => Limit::Bytes(bytes / parts),
-            Limit::Entries(entries) => Limit::Entries(entries / parts),
+            CapacityLimit::Bytes(bytes) => CapacityLimit::Bytes(bytes / parts),
+            CapacityLimit::Entries(entries) => CapacityLimit::Entries(entries / parts),
         };
 
-        let mut all_keys = 0.0;
-        let mut all_bytes = 0.0;
-        for namespace in users {
+        let mut total_keys = 0.0;
+        let mut total_bytes = 0.0;
+        for namespace in namespaces {
             let keys = namespace.catalog.count() as f64;
-            all_keys += keys;
-            all_bytes += keys * namespace.catalog.mean_size();
+            total_keys += keys;
+            total_bytes += keys * namespace.catalog.mean_size();
         }
 
-        let mean_size = (all_bytes / all_keys).max(1.0);
-        let fitting_entries = match limit {
-            Limit::Bytes(bytes) => bytes as f64 / mean_size,
-            Limit::Entries(entries) => entries as f64,
+        let mean_size = (total_bytes / total_keys).max(1.0);
+        let max_entries = match limit {
+            CapacityLimit::Bytes(bytes) => bytes as f64 / mean_size,
+            CapacityLimit::Entries(entries) => entries as f64,
         };
 
         Some(LimitedCaches {
             count,
             capacity: Capacity { limit, ..total },
-            entries: fitting_entries.min(all_keys),
+            entries: max_entries.min(total_keys),
             is_shared: false,
         })
     }
@@ -116,20 +116,20 @@ impl Namespace {
     /// The caches of a tier at a location, if there are any and their capacity is limited.
     pub fn limited_caches(&self, tier: Tier, at: LocationIx) -> Option<LimitedCaches> {
         match tier {
-            Tier::Local => self.own_limited_caches(tier),
+            Tier::Local => self.dedicated_limited_caches(tier),
             Tier::Edge => self.limited_tiers.get(at.index())?.edge,
             Tier::Upper => self.limited_tiers.get(at.index())?.upper,
         }
     }
 
     /// The caches of a tier at any location where no site replaces them.
-    pub fn own_limited_caches(&self, tier: Tier) -> Option<LimitedCaches> {
+    pub fn dedicated_limited_caches(&self, tier: Tier) -> Option<LimitedCaches> {
         let capacity = self.tier(tier)?.capacity.as_ref()?;
         LimitedCaches::new(*capacity.get_ref(), tier, &[self])
     }
 
     /// Whether the capacity of its edge caches is limited at any location.
-    pub fn limits_edge_caches(&self) -> bool {
+    pub fn has_limited_edge_caches(&self) -> bool {
         self.limited_tiers.iter().any(|tiers| tiers.edge.is_some())
     }
 }
@@ -154,13 +154,13 @@ impl Case {
     /// The locations whose egress is reported: those with a station or a limited link.
     pub fn locations_with_egress(&self) -> Vec<LocationIx> {
         let locations = (0..self.bandwidths.len()).map(LocationIx::from_position);
-        let mut found: Vec<_> = locations
+        let mut egress_locations: Vec<_> = locations
             .filter(|&at| self.bandwidth(at).is_some())
             .collect();
-        found.extend(self.stations.iter().map(|station| station.at));
-        found.sort_unstable();
-        found.dedup();
-        found
+        egress_locations.extend(self.stations.iter().map(|station| station.at));
+        egress_locations.sort_unstable();
+        egress_locations.dedup();
+        egress_locations
     }
 
     /// Iterates over the stations that can queue, with their concurrency across all machines.
@@ -234,7 +234,7 @@ impl Case {
     }
 
     /// Whether the capacity of any edge or upper cache is limited.
-    pub fn limits_caches(&self) -> bool {
+    pub fn has_limited_caches(&self) -> bool {
         let mut namespaces = self.namespaces.iter();
         namespaces.any(|namespace| !namespace.limited_tiers.is_empty())
     }
@@ -250,13 +250,14 @@ impl Case {
             (ServerRole::Edge, Tier::Edge),
             (ServerRole::Upper, Tier::Upper),
         ] {
-            for (position, users) in self.namespaces_by_host(role).into_iter().enumerate() {
+            for (position, tenants) in self.namespaces_by_host(role).into_iter().enumerate() {
                 let at = LocationIx::from_position(position);
-                let shared = self.shared_caches(tier, at, &users);
+                let shared = self.shared_caches(tier, at, &tenants);
 
-                for index in users {
+                for index in tenants {
                     let namespace = &mut self.namespaces[index];
-                    let Some(caches) = shared.or_else(|| namespace.own_limited_caches(tier)) else {
+                    let Some(caches) = shared.or_else(|| namespace.dedicated_limited_caches(tier))
+                    else {
                         continue;
                     };
 
@@ -277,13 +278,16 @@ impl Case {
         &self,
         tier: Tier,
         at: LocationIx,
-        users: &[NamespaceIx],
+        tenants: &[NamespaceIx],
     ) -> Option<LimitedCaches> {
         let capacity = (*self.capacities.get(at.index())?)?;
-        let users: Vec<_> = users.iter().map(|&index| &self.namespaces[index]).collect();
+        let tenants: Vec<_> = tenants
+            .iter()
+            .map(|&index| &self.namespaces[index])
+            .collect();
         Some(LimitedCaches {
             is_shared: true,
-            ..LimitedCaches::new(capacity, tier, &users)?
+            ..LimitedCaches::new(capacity, tier, &tenants)?
         })
     }
 }

@@ -15,7 +15,7 @@ pub struct MetricSelector {
     /// Where it is measured.
     pub locations: LocationFilter,
     /// When it is measured.
-    pub period: Period,
+    pub period: TimeFilter,
 }
 
 /// The locations that a metric covers. For the load of servers, they are sites.
@@ -33,7 +33,7 @@ pub enum LocationFilter {
 
 /// The time that a selector covers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub enum Period {
+pub enum TimeFilter {
     /// Every phase, with the worst one counting. A case without phases has only the whole run.
     Worst,
     /// Normal operation: the first steady phase, or the whole run if the case has no incidents.
@@ -42,15 +42,15 @@ pub enum Period {
     Phase(Phase),
 }
 
-impl Period {
+impl TimeFilter {
     /// Selects a stage of all incidents combined.
-    pub const fn stage(stage: Stage) -> Period {
-        Period::Phase(Phase::for_all(stage))
+    pub const fn stage(stage: Stage) -> TimeFilter {
+        TimeFilter::Phase(Phase::for_all(stage))
     }
 
     /// Selects the time during the incident with this name.
-    pub fn during(incident: &str) -> Period {
-        Period::Phase(Phase {
+    pub fn during(incident: &str) -> TimeFilter {
+        TimeFilter::Phase(Phase {
             incident: Some(incident.to_owned()),
             stage: Stage::During,
         })
@@ -65,7 +65,7 @@ impl MetricSelector {
             namespace: None,
             flow: None,
             locations: LocationFilter::Together,
-            period: Period::Worst,
+            period: TimeFilter::Worst,
         }
     }
 
@@ -80,7 +80,7 @@ impl MetricSelector {
 
     /// Restricts the selection to the flows of the client with this name.
     #[must_use]
-    pub fn of_flow(self, client: &str) -> MetricSelector {
+    pub fn in_flow(self, client: &str) -> MetricSelector {
         MetricSelector {
             flow: Some(client.to_owned()),
             ..self
@@ -95,7 +95,7 @@ impl MetricSelector {
 
     /// Replaces the period.
     #[must_use]
-    pub fn in_period(self, period: Period) -> MetricSelector {
+    pub fn in_period(self, period: TimeFilter) -> MetricSelector {
         MetricSelector { period, ..self }
     }
 
@@ -115,8 +115,8 @@ impl From<MetricKey> for MetricSelector {
 }
 
 impl From<&MetricSelector> for MetricSelector {
-    fn from(selection: &MetricSelector) -> MetricSelector {
-        selection.clone()
+    fn from(selector: &MetricSelector) -> MetricSelector {
+        selector.clone()
     }
 }
 
@@ -127,7 +127,7 @@ pub struct Threshold {
     /// `error_rate < 1%` limits both failed reads and failed writes.
     pub text: String,
     /// The left side of the comparison.
-    pub selection: MetricSelector,
+    pub selector: MetricSelector,
     /// How the value must compare with the limit.
     pub operator: Operator,
     /// The right side of the comparison, in the unit of the metric.
@@ -180,7 +180,7 @@ impl Operator {
     }
 
     /// Whether the limit is a minimum: `>` or `>=`.
-    pub fn sets_minimum(self) -> bool {
+    pub fn is_lower_bound(self) -> bool {
         matches!(self, Operator::Greater | Operator::GreaterOrEqual)
     }
 }
@@ -191,7 +191,7 @@ pub struct Objective {
     /// The metric as the user wrote it.
     pub text: String,
     /// What is optimized.
-    pub selection: MetricSelector,
+    pub selector: MetricSelector,
     /// Whether the lowest value is the best; otherwise the highest is.
     pub minimize: bool,
 }

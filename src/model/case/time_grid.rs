@@ -19,8 +19,8 @@ use edgelag_base::{Duration, Time};
 use super::{Case, Incident, SLICES, slice_width};
 
 /// Shorter phases would have too few requests for percentiles.
-const SHORTEST_RECOVERY: Duration = Duration::from_secs(5);
-const SHORTEST_BIN: Duration = Duration::from_millis(20);
+const MIN_RECOVERY: Duration = Duration::from_secs(5);
+const MIN_BIN_WIDTH: Duration = Duration::from_millis(20);
 
 /// A segment's length is the time since the incident divided by this, and likewise for bins.
 const SEGMENT_DIVISOR: u64 = 4;
@@ -111,7 +111,7 @@ pub struct TimeGrid {
 impl TimeGrid {
     pub fn new(case: &Case) -> TimeGrid {
         let incidents = case.timed_incidents();
-        let occurrences = occurrences(case, &incidents);
+        let occurrences = find_occurrences(case, &incidents);
         let episodes = find_episodes(case, &occurrences);
         let busiest_hour = case.busiest_hour();
 
@@ -125,14 +125,14 @@ impl TimeGrid {
             return grid;
         }
 
-        let named = if case.separate_incidents().is_empty() {
+        let named_incidents = if case.separate_incidents().is_empty() {
             &[][..]
         } else {
             &incidents
         };
         for bin in 0..grid.bin_count() {
             let start = grid.edges[bin];
-            let segment = grid.classify(start, named, &busiest_hour);
+            let segment = grid.classify(start, named_incidents, &busiest_hour);
             let index = (start >= case.warmup).then(|| grid.segments.insert_full(segment).0);
             grid.segment_by_bin.push(index);
         }
@@ -140,8 +140,13 @@ impl TimeGrid {
     }
 
     /// Returns the segment that contains `time`. It lists only the incidents in `named`.
-    fn classify(&self, time: Time, named: &[Incident], busiest_hour: &[Range<Time>]) -> Segment {
-        let active = named
+    fn classify(
+        &self,
+        time: Time,
+        named_incidents: &[Incident],
+        busiest_hour: &[Range<Time>],
+    ) -> Segment {
+        let active = named_incidents
             .iter()
             .filter(|incident| !incident.is_permanent && contains(incident.periods(), time));
         let mut segment = Segment {
@@ -150,23 +155,23 @@ impl TimeGrid {
             position: SegmentPosition::BeforeFirst,
             in_busiest_hour: contains(busiest_hour, time),
         };
-        let started = self
+        let started_count = self
             .episodes
             .partition_point(|episode| episode.active.start <= time);
-        let Some(episode) = self.episodes[..started].last() else {
+        let Some(episode) = self.episodes[..started_count].last() else {
             return segment;
         };
 
-        if episode.active.contains(&time) || (episode.is_nested() && named.is_empty()) {
+        if episode.active.contains(&time) || (episode.is_nested() && named_incidents.is_empty()) {
             segment.position = SegmentPosition::Active;
             return segment;
         }
 
         let elapsed = time.since(episode.active.end);
-        let passed = offsets(SHORTEST_RECOVERY, SEGMENT_DIVISOR, Duration::ZERO)
+        let past_offsets = geometric_offsets(MIN_RECOVERY, SEGMENT_DIVISOR, Duration::ZERO)
             .take_while(|&offset| offset <= elapsed);
-        segment.position = SegmentPosition::Calm(passed.last().unwrap_or_default());
-        if !named.is_empty() {
+        segment.position = SegmentPosition::Calm(past_offsets.last().unwrap_or_default());
+        if !named_incidents.is_empty() {
             segment.ended.clone_from(&episode.ended);
         }
         segment
@@ -202,8 +207,8 @@ impl TimeGrid {
     /// Returns the bins that start within `times`.
     pub fn bins_in(&self, times: Range<Time>) -> Range<usize> {
         let starts = &self.edges[..self.bin_count()];
-        let first_from = |time| starts.partition_point(|&start| start < time);
-        first_from(times.start)..first_from(times.end.max(times.start))
+        let first_bin_from = |time| starts.partition_point(|&start| start < time);
+        first_bin_from(times.start)..first_bin_from(times.end.max(times.start))
     }
 
     /// Calls `visit` with each bin that overlaps `times`, and the overlap in nanoseconds.
@@ -227,12 +232,13 @@ impl TimeGrid {
 
     /// Returns the onsets that start after `times.start`, and no later than `times.end`.
     pub fn onsets_in(&self, times: Range<Time>) -> &[Range<Time>] {
-        &self.onsets[self.onsets_until(times.start)..self.onsets_until(times.end.max(times.start))]
+        &self.onsets
+            [self.onset_count_at(times.start)..self.onset_count_at(times.end.max(times.start))]
     }
 
     /// Returns when an incident interrupts something that started in a calm, if one does.
     pub fn interruption(&self, times: Range<Time>) -> Option<Time> {
-        let earlier = &self.onsets[..self.onsets_until(times.start)];
+        let earlier = &self.onsets[..self.onset_count_at(times.start)];
         let was_calm = earlier.last().is_none_or(|last| last.end <= times.start);
         let next = self.onsets_in(times).first()?;
         was_calm.then_some(next.start)
@@ -240,17 +246,19 @@ impl TimeGrid {
 
     /// Returns true if an incident has started by `time`.
     pub fn follows_incident(&self, time: Time) -> bool {
-        self.onsets_until(time) > 0
+        self.onset_count_at(time) > 0
     }
 
-    fn onsets_until(&self, time: Time) -> usize {
+    fn onset_count_at(&self, time: Time) -> usize {
         self.onsets.partition_point(|onset| onset.start <= time)
     }
 }
 
-fn contains(sorted: &[Range<Time>], time: Time) -> bool {
-    let ended = sorted.partition_point(|period| period.end <= time);
-    sorted.get(ended).is_some_and(|period| period.start <= time)
+fn contains(sorted_periods: &[Range<Time>], time: Time) -> bool {
+    let ended_count = sorted_periods.partition_point(|period| period.end <= time);
+    sorted_periods
+        .get(ended_count)
+        .is_some_and(|period| period.start <= time)
 }
 
 /// One period of an incident.
@@ -270,8 +278,8 @@ impl Occurrence<'_> {
 }
 
 /// Lists the occurrences in the measured time, sorted by start.
-fn occurrences<'a>(case: &Case, incidents: &'a [Incident]) -> Vec<Occurrence<'a>> {
-    let mut all = Vec::new();
+fn find_occurrences<'a>(case: &Case, incidents: &'a [Incident]) -> Vec<Occurrence<'a>> {
+    let mut occurrences = Vec::new();
     for incident in incidents {
         for period in incident.periods() {
             if period.end > case.warmup || period.start == case.warmup {
@@ -281,15 +289,15 @@ fn occurrences<'a>(case: &Case, incidents: &'a [Incident]) -> Vec<Occurrence<'a>
                 } else {
                     period.end
                 };
-                all.push(Occurrence {
+                occurrences.push(Occurrence {
                     incident,
                     times: start..end,
                 });
             }
         }
     }
-    all.sort_by_key(|occurrence| occurrence.times.start);
-    all
+    occurrences.sort_by_key(|occurrence| occurrence.times.start);
+    occurrences
 }
 
 fn find_episodes(case: &Case, occurrences: &[Occurrence]) -> Vec<Episode> {
@@ -383,11 +391,11 @@ fn bin_edges(
     episodes: &[Episode],
     busiest_hour: &[Range<Time>],
 ) -> Vec<Time> {
-    let ends = |period: &Range<Time>| [period.start, period.end];
+    let endpoints = |period: &Range<Time>| [period.start, period.end];
     let mut changes: Vec<Time> = incidents
         .iter()
         .flat_map(Incident::periods)
-        .flat_map(ends)
+        .flat_map(endpoints)
         .collect();
     changes.push(case.duration);
     changes.sort_unstable();
@@ -399,14 +407,15 @@ fn bin_edges(
         .collect();
     edges.push(case.warmup);
     edges.extend(&changes);
-    edges.extend(busiest_hour.iter().flat_map(ends));
+    edges.extend(busiest_hour.iter().flat_map(endpoints));
 
     for &[change, next] in changes.array_windows().take(MAX_REFINED_CHANGES) {
-        let times = offsets(SHORTEST_BIN, BIN_DIVISOR, SHORTEST_BIN).map(|offset| change + offset);
+        let times = geometric_offsets(MIN_BIN_WIDTH, BIN_DIVISOR, MIN_BIN_WIDTH)
+            .map(|offset| change + offset);
         edges.extend(times.take_while(|&time| time < next));
     }
     for episode in episodes {
-        let times = offsets(SHORTEST_RECOVERY, SEGMENT_DIVISOR, Duration::ZERO)
+        let times = geometric_offsets(MIN_RECOVERY, SEGMENT_DIVISOR, Duration::ZERO)
             .map(|offset| episode.active.end + offset);
         edges.extend(times.take_while(|&time| time < episode.calm_until));
     }
@@ -418,7 +427,11 @@ fn bin_edges(
 }
 
 /// Yields offsets that each exceed the previous one by `1 / divisor`, and by at least `min_step`.
-fn offsets(first: Duration, divisor: u64, min_step: Duration) -> impl Iterator<Item = Duration> {
+fn geometric_offsets(
+    first: Duration,
+    divisor: u64,
+    min_step: Duration,
+) -> impl Iterator<Item = Duration> {
     std::iter::successors(Some(first), move |&offset| {
         Some(offset + Duration::from_nanos(offset.as_nanos() / divisor).max(min_step))
     })

@@ -8,7 +8,7 @@ use thiserror::Error;
 use edgelag_base::limits::COMPACT_TRACE_ROWS;
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, SourceFile, Time};
 
-use super::{Case, Population};
+use super::{Case, ClientGroup};
 use crate::workload::{ArrivalProcess, CompactRows, TraceKeys, TraceReader, TraceRow, TraceRows};
 
 /// A file of recorded operations that has been read once and checked.
@@ -22,7 +22,7 @@ pub struct Trace {
     pub counts: TraceCounts,
     /// The locations of the clients. A row that names no location is assigned one of them at
     /// random.
-    pub location_shares: Vec<LocationShare>,
+    pub location_fractions: Vec<LocationFraction>,
     /// Names of the columns that have no meaning for edgelag.
     pub ignored_columns: Vec<String>,
     /// Its replayed rows; `None` if there are too many to keep them in memory.
@@ -37,7 +37,7 @@ pub struct Trace {
     /// The timestamp in the file that corresponds to the start of a trial.
     pub start: u64,
     /// The first row that cannot be replayed, with its line number and the problem.
-    pub first_bad: Option<String>,
+    pub first_row_error: Option<String>,
     /// Set if a trial finds that the file is gone or has changed since the check; the text is the
     /// reason. All clones share it, so the command can report it after the trials.
     pub read_error: Arc<OnceLock<String>>,
@@ -65,8 +65,8 @@ impl Trace {
     pub fn open(&self) -> Option<TraceRows> {
         match TraceRows::open(&self.source, &self.reader) {
             Ok(rows) => Some(rows),
-            Err(problem) => {
-                self.mark_unreadable(problem.on_one_line());
+            Err(error) => {
+                self.mark_unreadable(error.to_single_line());
                 None
             }
         }
@@ -83,14 +83,14 @@ impl Trace {
     }
 
     /// Whether the text is a time as written in the file.
-    pub fn is_time(&self, text: &str) -> bool {
+    pub fn is_timestamp(&self, text: &str) -> bool {
         self.reader.is_time(text)
     }
 
     /// Converts a time as written in the file to the time in a trial; `None` if it is no time, or
     /// before the start. Also returns the period over which rows with this time are spread.
     pub fn time_in_trial(&self, text: &str) -> Option<(Time, Duration)> {
-        let at = self.reader.time_in_trial(text, self.start)?;
+        let at = self.reader.parse_trial_time(text, self.start)?;
         let spread = self.reader.resolution().unwrap_or(Duration::ZERO);
         Some((at, spread))
     }
@@ -106,7 +106,7 @@ impl Trace {
 
 /// A location that can be drawn for a row that names none.
 #[derive(Clone, Copy, Debug)]
-pub struct LocationShare {
+pub struct LocationFraction {
     /// A location of the clients that replay the trace.
     pub location: LocationIx,
     /// The share of this location and all before it in the list, 0 to 1.
@@ -130,7 +130,7 @@ pub(crate) enum TraceCoupling {
 
 /// Lowers `shortest` to `span`, if that is given.
 #[inline]
-fn keep_shortest(shortest: &mut Option<Duration>, span: Option<Duration>) {
+fn update_min(shortest: &mut Option<Duration>, span: Option<Duration>) {
     if let Some(span) = span {
         *shortest = Some(shortest.map_or(span, |shortest| shortest.min(span)));
     }
@@ -143,11 +143,11 @@ pub struct TraceCounts {
     /// Replayed rows.
     pub rows: u64,
     /// Rows at or after the end of the trial.
-    pub beyond: u64,
+    pub after_end: u64,
     /// Rows before the start of a trial.
-    pub before: u64,
+    pub before_start: u64,
     /// Rows that cannot be replayed and are skipped.
-    pub bad: u64,
+    pub invalid: u64,
     /// Replayed rows that set a TTL for caches.
     pub with_ttl: u64,
     /// Replayed rows that set when the written value expires.
@@ -157,7 +157,7 @@ pub struct TraceCounts {
     /// The shortest time after which the value of a replayed row expires.
     pub shortest_expiry: Option<Duration>,
     /// Start time of the last replayed row.
-    pub last: Time,
+    pub last_replayed_at: Time,
     /// Start time of the last row after the end of the trial.
     pub end: Time,
     /// A hash of all replayed rows, in their order.
@@ -166,7 +166,7 @@ pub struct TraceCounts {
 
 impl TraceCounts {
     #[inline]
-    pub fn count_replayed_row(
+    pub fn record_replayed_row(
         &mut self,
         at: Time,
         location: Option<LocationIx>,
@@ -177,11 +177,11 @@ impl TraceCounts {
         let expires = row.expires.map_or(0, Duration::as_nanos);
 
         self.rows += 1;
-        self.last = at;
+        self.last_replayed_at = at;
         self.with_ttl += u64::from(ttl > 0);
         self.with_expiry += u64::from(expires > 0);
-        keep_shortest(&mut self.shortest_ttl, row.ttl);
-        keep_shortest(&mut self.shortest_expiry, row.expires);
+        update_min(&mut self.shortest_ttl, row.ttl);
+        update_min(&mut self.shortest_expiry, row.expires);
 
         // Pack the row into two 64-bit words. Rotations and shifts keep its fields from canceling
         // each other.
@@ -202,17 +202,17 @@ impl TraceCounts {
 
 impl Case {
     /// Clients that replay a trace.
-    pub fn trace_clients(&self) -> impl Iterator<Item = &Population> {
-        self.populations
+    pub fn trace_clients(&self) -> impl Iterator<Item = &ClientGroup> {
+        self.client_groups
             .iter()
-            .filter(|population| population.trace.is_some())
+            .filter(|client_group| client_group.trace.is_some())
     }
 
     /// The keys that the traces of a namespace name, if it has traces.
     pub fn traced_keys(&self, namespace: NamespaceIx) -> Option<&TraceKeys> {
         let trace = self
             .clients(namespace)
-            .find_map(|population| population.trace.as_ref())?;
+            .find_map(|client_group| client_group.trace.as_ref())?;
         Some(&trace.keys)
     }
 
@@ -220,20 +220,20 @@ impl Case {
     pub fn key_name(&self, namespace: NamespaceIx, key: KeyId) -> String {
         let traced_name = self
             .traced_keys(namespace)
-            .and_then(|keys| keys.name_of(key));
+            .and_then(|keys| keys.name_lossy(key));
         traced_name.map_or_else(|| key.0.to_string(), Cow::into_owned)
     }
 
     /// Whether `group` has several locations, and one of them replays reads of a trace. The order
     /// of the rows then decides between reads at the same instant, so the reads have to be
     /// simulated in that order.
-    pub fn replays_at_several(&self, group: &[LocationIx]) -> bool {
+    pub fn needs_trace_order(&self, group: &[LocationIx]) -> bool {
         if group.len() < 2 {
             return false;
         }
 
         self.trace_clients()
-            .flat_map(|population| &population.streams)
+            .flat_map(|client_group| &client_group.streams)
             .filter(|stream| matches!(stream.process, ArrivalProcess::Replayed(_)))
             .any(|stream| stream.reads_per_second() > 0.0 && group.contains(&stream.location))
     }

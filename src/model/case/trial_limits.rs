@@ -3,7 +3,7 @@
 use super::Case;
 
 /// By default, timers may fire this often in any trial, which takes about a second.
-const TIMERS_OF_ANY_TRIAL: f64 = 1e7;
+const BASE_TIMERS: f64 = 1e7;
 /// By default, they may also fire this often for each operation. That is enough to retry the hint
 /// of every write each 10 s for a day.
 const TIMERS_PER_OPERATION: f64 = 1e4;
@@ -29,14 +29,18 @@ impl Case {
         }
 
         let operations = self.simulated_operations() + self.max_closed_loop_operations();
-        let timers = TIMERS_OF_ANY_TRIAL + TIMERS_PER_OPERATION * operations;
+        let timers = BASE_TIMERS + TIMERS_PER_OPERATION * operations;
         timers.min(MAX_DEFAULT_TIMERS) as u64
     }
 
     /// The expected operations of closed loops in a trial, if answers took no time.
     fn max_closed_loop_operations(&self) -> f64 {
         let mut per_second = 0.0;
-        for stream in self.populations.iter().flat_map(|clients| &clients.streams) {
+        for stream in self
+            .client_groups
+            .iter()
+            .flat_map(|clients| &clients.streams)
+        {
             if stream.is_closed_loop() {
                 per_second += stream.per_second;
             }

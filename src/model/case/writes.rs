@@ -3,7 +3,7 @@
 use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 
-use super::{Case, Namespace, Population, Sample, Stream, WRITE_KINDS};
+use super::{Case, ClientGroup, Namespace, SamplingPlan, TrafficStream, WRITE_KINDS};
 use crate::network::Leg;
 use crate::replication::ReplicaLags;
 use crate::workload::OpKind;
@@ -13,9 +13,9 @@ const RANK_STEP: f64 = 1.25;
 
 impl Case {
     /// The clients whose writes reach a namespace, directly or through streams of changes.
-    pub fn writers(&self, index: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
+    pub fn writers(&self, index: NamespaceIx) -> impl Iterator<Item = &ClientGroup> + Clone {
         self.clients(self.ultimate_source(index))
-            .filter(|it| it.writes_per_second() > 0.0)
+            .filter(|clients| clients.writes_per_second() > 0.0)
     }
 
     /// Follows change streams back to the namespace that clients write to, which may be `index`.
@@ -27,15 +27,17 @@ impl Case {
 
     /// The writes per second that reach a namespace.
     pub fn write_rate(&self, index: NamespaceIx) -> f64 {
-        self.writers(index).map(Population::writes_per_second).sum()
+        self.writers(index)
+            .map(ClientGroup::writes_per_second)
+            .sum()
     }
 
     /// Returns true if plain writes, deletes, or expiry reset the values that updates increment. The
     /// longer a trial, the fewer increments would then survive to its end.
     pub fn resets_counters(&self, index: NamespaceIx) -> bool {
-        let resets = |clients: &Population| {
+        let resets = |clients: &ClientGroup| {
             clients.expires.is_some()
-                || clients.mix.share(OpKind::Write) + clients.mix.share(OpKind::Delete) > 0.0
+                || clients.mix.fraction(OpKind::Write) + clients.mix.fraction(OpKind::Delete) > 0.0
         };
         !self.namespaces[index].conflicts.merges() && self.writers(index).any(resets)
     }
@@ -50,7 +52,7 @@ impl Case {
     /// With a sample, it is the rate in the measured windows, where rare writes are more
     /// frequent.
     pub fn effective_write_rate(&self, index: NamespaceIx) -> Option<f64> {
-        self.effective_rate_in(index, self.sample.as_deref())
+        self.effective_write_rate_with(index, self.sample.as_deref())
     }
 
     /// How many times as often a sample meets the writes that matter as the traffic does; at least
@@ -58,47 +60,56 @@ impl Case {
     pub fn write_enrichment(&self, index: NamespaceIx) -> f64 {
         let rates = self
             .effective_write_rate(index)
-            .zip(self.effective_rate_in(index, None));
-        rates.map_or(1.0, |(sampled, usual)| sampled / usual)
+            .zip(self.effective_write_rate_with(index, None));
+        rates.map_or(1.0, |(sampled_rate, base_rate)| sampled_rate / base_rate)
     }
 
-    fn effective_rate_in(&self, index: NamespaceIx, sample: Option<&Sample>) -> Option<f64> {
+    fn effective_write_rate_with(
+        &self,
+        index: NamespaceIx,
+        plan: Option<&SamplingPlan>,
+    ) -> Option<f64> {
         let namespace = &self.namespaces[index];
         // Periodic writes have a random phase.
-        let is_random = |clients: &Population| self.arriving(clients).trace.is_none();
+        let is_random = |clients: &ClientGroup| self.arrival_source(clients).trace.is_none();
         if !self.writers(index).any(is_random) {
             return None;
         }
 
         let exposure = Exposure::new(self, namespace);
         let caches = namespace.visibility.readers.len().max(1) as f64;
-        let hazard: f64 = self.lossy_purges(index).iter().map(|it| it.hazard).sum();
-        let variance_of_losses = exposure.relative_variance(caches);
+        let hazard: f64 = self
+            .lossy_purges(index)
+            .iter()
+            .map(|purge| purge.hazard)
+            .sum();
+        let loss_variance = exposure.relative_variance(caches);
 
         // The mean square of what one write does, if its mean is 1. A sample reduces it by having
         // more of the rare writes and losses.
         let mean_square = |writes: f64| {
-            let of_write = 1.0 + exposure.variance_of_rare_lags(writes);
-            let Some((sample, rare)) = sample.zip(sample.and_then(|it| it.rare_writes)) else {
-                return of_write + variance_of_losses;
+            let write_moment = 1.0 + exposure.rare_lag_variance(writes);
+            let Some((plan, rare_writes)) = plan.zip(plan.and_then(|plan| plan.rare_writes)) else {
+                return write_moment + loss_variance;
             };
-            let of_item = writes * f64::from(sample.namespaces[index].keys_per_item);
-            of_write / rare.boost(of_item, 1.0)
-                + variance_of_losses / rare.boost_of_losses(of_item, hazard)
+            let item_write_rate = writes * f64::from(plan.namespaces[index].keys_per_item);
+            write_moment / rare_writes.boost(item_write_rate, 1.0)
+                + loss_variance / rare_writes.loss_boost(item_write_rate, hazard)
         };
 
         let mut mean = 0.0;
         let mut variance = 0.0;
-        for (key, count) in rank_groups(namespace.catalog.count() as u32) {
+        for (key, count) in rank_buckets(namespace.catalog.count() as u32) {
             let reads = self.key_rate(self.clients(index), &[OpKind::Read], key);
             let writes = self.key_rate(self.writers(index), &WRITE_KINDS, key);
 
             // Cold keys are rarely cached, and a write does nothing to a key that is stale already.
             let hit_ratio = exposure.hit_ratio(reads / caches);
-            let novelty = 1.0 / (1.0 + writes * exposure.mean());
-            let stale_reads = reads * hit_ratio * novelty;
+            let fresh_probability = 1.0 / (1.0 + writes * exposure.mean());
+            let stale_reads = reads * hit_ratio * fresh_probability;
             mean += count * writes * stale_reads;
-            variance += count * writes * (stale_reads * novelty).powi(2) * mean_square(writes);
+            variance +=
+                count * writes * (stale_reads * fresh_probability).powi(2) * mean_square(writes);
         }
         (variance > 0.0).then(|| mean * mean / variance)
     }
@@ -111,18 +122,18 @@ impl Case {
             .filter(|clients| clients.reads_per_second() > 0.0);
         let popularity = self.namespaces[index].catalog.popularity();
         let source = &self.namespaces[self.ultimate_source(index)];
-        if popularity.changes_with_time()
-            || source.catalog.popularity().changes_with_time()
+        if popularity.is_time_varying()
+            || source.catalog.popularity().is_time_varying()
             || !readers.chain(self.writers(index)).all(acts_independently)
         {
             return 1.0;
         }
 
-        let seconds = window.as_secs_f64() * self.highest_factor();
+        let seconds = window.as_secs_f64() * self.max_peak_factor();
         let mut fraction = 0.0;
-        for (key, count) in rank_groups(popularity.count()) {
+        for (key, count) in rank_buckets(popularity.count()) {
             let writes = self.key_rate(self.writers(index), &WRITE_KINDS, key);
-            fraction += count * popularity.share(key, Time::ZERO) * (writes * seconds).min(1.0);
+            fraction += count * popularity.fraction(key, Time::ZERO) * (writes * seconds).min(1.0);
         }
         fraction.min(1.0)
     }
@@ -130,21 +141,23 @@ impl Case {
     /// The rate at which some clients start operations of these kinds on one key.
     fn key_rate<'a>(
         &self,
-        clients: impl Iterator<Item = &'a Population>,
+        clients: impl Iterator<Item = &'a ClientGroup>,
         kinds: &[OpKind],
         key: KeyId,
     ) -> f64 {
         let mut rate = 0.0;
         for clients in clients {
-            let usual = self.namespaces[clients.namespace].catalog.popularity();
+            let default_popularity = self.namespaces[clients.namespace].catalog.popularity();
             for &kind in kinds {
                 let popularity = clients
                     .keys_for(kind)
-                    .map_or(usual, |keys| &keys.popularity);
+                    .map_or(default_popularity, |keys| &keys.popularity);
                 let streams = clients.streams.iter();
-                let total: f64 = streams.map(|it| it.per_second * it.mix.share(kind)).sum();
+                let total: f64 = streams
+                    .map(|stream| stream.per_second * stream.mix.fraction(kind))
+                    .sum();
                 if key.index() < popularity.count() as usize {
-                    rate += total * popularity.share(key, Time::ZERO);
+                    rate += total * popularity.fraction(key, Time::ZERO);
                 }
             }
         }
@@ -154,19 +167,19 @@ impl Case {
 
 /// Returns true if clients start operations at independent times, on keys that follow the
 /// namespace's popularity.
-fn acts_independently(clients: &Population) -> bool {
-    let is_smooth = |stream: &Stream| {
-        stream.process.is_steady() || stream.process.follows_day() || stream.peak.is_some()
+fn acts_independently(clients: &ClientGroup) -> bool {
+    let is_smooth = |stream: &TrafficStream| {
+        stream.process.is_steady() || stream.process.has_daily_cycle() || stream.peak.is_some()
     };
     clients.step.is_none()
-        && clients.fills_misses_of.is_none()
+        && clients.fills_misses_for.is_none()
         && clients.read_keys.is_none()
         && clients.write_keys.is_none()
         && clients.streams.iter().all(is_smooth)
 }
 
 /// A typical key of each group of similar ranks, with the size of the group.
-fn rank_groups(count: u32) -> impl Iterator<Item = (KeyId, f64)> {
+fn rank_buckets(count: u32) -> impl Iterator<Item = (KeyId, f64)> {
     let next = move |&first: &u32| {
         let next = (f64::from(first) * RANK_STEP) as u32;
         (first < count).then(|| next.clamp(first + 1, count))
@@ -185,7 +198,7 @@ struct Exposure {
     /// If one does.
     until_purge: f64,
     /// The probability that none does.
-    loss: f64,
+    loss_probability: f64,
     /// The discretized distribution of each delay that a write can meet on its way to a reader.
     lags: Vec<Vec<PointMass>>,
 }
@@ -203,7 +216,7 @@ impl Exposure {
         let mut exposure = Exposure {
             ttl: 0.0,
             until_purge: transits.fold(MIN_TRANSIT, Duration::max).as_secs_f64(),
-            loss: 0.0,
+            loss_probability: 0.0,
             lags: Vec::new(),
         };
 
@@ -226,33 +239,33 @@ impl Exposure {
         for tier in namespace.tiers() {
             exposure.ttl += tier.lifetimes().mean_until_renewal().as_secs_f64();
             let Some(purge) = &tier.purge else {
-                exposure.loss = 1.0;
+                exposure.loss_probability = 1.0;
                 continue;
             };
             let delay = purge.delay.as_ref().map_or(Duration::ZERO, Dist::median);
             exposure.until_purge += (purge.batch.half() + delay).as_secs_f64();
-            exposure.loss = exposure.loss.max(purge.loss.as_f64());
+            exposure.loss_probability = exposure.loss_probability.max(purge.loss.as_f64());
         }
         exposure
     }
 
     /// The probability that a cache holds a key that it is asked for at this rate.
-    fn hit_ratio(&self, reads: f64) -> f64 {
+    fn hit_ratio(&self, read_rate: f64) -> f64 {
         if self.ttl == 0.0 {
             return 1.0;
         }
-        reads * self.ttl / (1.0 + reads * self.ttl)
+        read_rate * self.ttl / (1.0 + read_rate * self.ttl)
     }
 
     /// The mean time for which one write leaves an old value in a cache.
     fn mean(&self) -> f64 {
-        self.until_purge + self.loss * self.ttl
+        self.until_purge + self.loss_probability * self.ttl
     }
 
     /// Returns the relative variance that rare, long lags add to a write's exposure, for a key with
     /// this many `writes` per second. Trials that drew none of them would agree on a value that is
     /// too low.
-    fn variance_of_rare_lags(&self, writes: f64) -> f64 {
+    fn rare_lag_variance(&self, write_rate: f64) -> f64 {
         /// Trials reveal the variance of more frequent lags by themselves.
         const MAX_PROBABILITY: f64 = 0.01;
         /// Rare lags matter if they cause at least this fraction of the stale reads.
@@ -260,15 +273,15 @@ impl Exposure {
 
         // A purge that arrives before the write lets the cache fetch the old value again.
         let exposure = |lag: f64| {
-            let cached = if lag > self.until_purge {
+            let cache_time = if lag > self.until_purge {
                 self.until_purge + self.ttl
             } else {
                 self.mean()
             };
-            (lag + cached).min(1.0 / writes)
+            (lag + cache_time).min(1.0 / write_rate)
         };
 
-        let variance_of = |points: &Vec<PointMass>| {
+        let tail_variance = |points: &Vec<PointMass>| {
             let (mut tail, mut mean, mut rare_mean, mut rare_square) = (0.0, 0.0, 0.0, 0.0);
             for &PointMass { value, probability } in points {
                 let seconds = exposure(value / 1e9);
@@ -285,13 +298,14 @@ impl Exposure {
                 0.0
             }
         };
-        self.lags.iter().map(variance_of).fold(0.0, f64::max)
+        self.lags.iter().map(tail_variance).fold(0.0, f64::max)
     }
 
     /// The variance of the exposure by one write, divided by the square of its mean. Each of the
     /// `caches` loses purges on its own.
     fn relative_variance(&self, caches: f64) -> f64 {
-        let variance = self.loss * (1.0 - self.loss) * self.ttl * self.ttl / caches;
+        let variance =
+            self.loss_probability * (1.0 - self.loss_probability) * self.ttl * self.ttl / caches;
         variance / self.mean().powi(2)
     }
 }

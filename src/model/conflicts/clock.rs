@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::standard_normal;
-use edgelag_base::{Duration, LocationIx, Problem, RngStream, Time};
+use edgelag_base::{Duration, InputError, LocationIx, RngStream, Time};
 
 use super::ConflictsSpec;
 
@@ -26,15 +26,15 @@ pub struct ClockSpec {
 
 impl ClockSpec {
     /// The difference that two clocks exceed within this time in about 3 of 1,000 trials.
-    pub fn usual_greatest_difference(&self, elapsed: Duration) -> Duration {
+    pub fn divergence_bound(&self, elapsed: Duration) -> Duration {
         // Three standard deviations of the difference of two normal numbers.
         const DEVIATIONS: f64 = 3.0 * std::f64::consts::SQRT_2;
 
-        let by_skew = match self.skew {
+        let skew_bound = match self.skew {
             Skew::Normal(deviation) => DEVIATIONS * nanos(deviation),
             Skew::Uniform(max) => 2.0 * nanos(max),
         };
-        Duration::from_nanos_f64(by_skew + DEVIATIONS * self.drift_ppm.0 * PPM * nanos(elapsed))
+        Duration::from_nanos_f64(skew_bound + DEVIATIONS * self.drift_ppm.0 * PPM * nanos(elapsed))
     }
 }
 
@@ -66,11 +66,11 @@ pub(crate) enum StampClock {
 pub(crate) struct DriftPpm(f64);
 
 impl TryFrom<f64> for DriftPpm {
-    type Error = Problem;
+    type Error = InputError;
 
-    fn try_from(ppm: f64) -> Result<DriftPpm, Problem> {
+    fn try_from(ppm: f64) -> Result<DriftPpm, InputError> {
         if !(0.0..=1_000.0).contains(&ppm) {
-            return Err(Problem::new(format!(
+            return Err(InputError::new(format!(
                 "`drift_ppm` is {ppm} ppm; it must be from 0 to 1000"
             )));
         }
@@ -88,9 +88,9 @@ const MAX_DEVIATIONS: f64 = 8.0;
 const MIN_TICK_NANOS: f64 = 1_000.0;
 
 /// The first 2^30 ticks of a clock have equal length. Later ticks grow; see [`tick_number`].
-const EVEN_TICKS: f64 = (1u32 << 30) as f64;
+const LINEAR_TICKS: f64 = (1u32 << 30) as f64;
 
-/// Beyond [`EVEN_TICKS`], the range from a reading to twice that reading has 2^25 ticks. So ticks
+/// Beyond [`LINEAR_TICKS`], the range from a reading to twice that reading has 2^25 ticks. So ticks
 /// get longer, and stamps fit into 31 bits until the end of simulated time.
 const BITS_PER_DOUBLING: u32 = 25;
 
@@ -100,9 +100,9 @@ pub struct ClockFault {
     /// The location of the clock.
     pub location: LocationIx,
     /// Start of the fault.
-    pub since: Time,
+    pub starts_at: Time,
     /// Offset in nanoseconds from the start of the fault on; negative if the clock falls behind.
-    pub ahead: f64,
+    pub offset_nanos: f64,
     /// Additional drift, in nanoseconds per nanosecond.
     pub drift: f64,
 }
@@ -147,7 +147,7 @@ pub struct Clocks {
     stamp_clock: StampClock,
     is_hybrid: bool,
     /// The start of the trial, from which clocks count.
-    begins: Time,
+    epoch: Time,
     tick_nanos: f64,
     /// Added to every clock, so that none is negative.
     bias_nanos: f64,
@@ -167,8 +167,8 @@ impl Clocks {
     pub fn new(
         conflicts: &ConflictsSpec,
         rng_streams: impl Iterator<Item = RngStream>,
-        begins: Time,
-        duration: Time,
+        starts_at: Time,
+        ends_at: Time,
         faults: impl Iterator<Item = ClockFault>,
     ) -> Option<Clocks> {
         let (ConflictsSpec::Clock(spec) | ConflictsSpec::HybridClock(spec)) = conflicts else {
@@ -177,7 +177,7 @@ impl Clocks {
 
         // Allow for twice the length of the trial, because writes that are in progress at the
         // end of the trial still finish.
-        let max_elapsed = 2.0 * nanos(duration.since(begins));
+        let max_elapsed = 2.0 * nanos(ends_at.since(starts_at));
         let bias_nanos = max_error_nanos(spec, faults, max_elapsed);
         let max_reading = max_elapsed + 2.0 * bias_nanos;
 
@@ -188,8 +188,8 @@ impl Clocks {
         Some(Clocks {
             stamp_clock: spec.whose,
             is_hybrid: matches!(conflicts, ConflictsSpec::HybridClock(_)),
-            begins,
-            tick_nanos: (max_reading / EVEN_TICKS).max(MIN_TICK_NANOS),
+            epoch: starts_at,
+            tick_nanos: (max_reading / LINEAR_TICKS).max(MIN_TICK_NANOS),
             bias_nanos,
             latest_seen: vec![0; errors.len()],
             errors,
@@ -219,19 +219,19 @@ impl Clocks {
         let mut fault_error = 0.0;
         for fault in &self.active_faults {
             if fault.location == location {
-                let drifted = fault.drift * nanos(now.since(fault.since));
-                fault_error = fault_error + fault.ahead + drifted;
+                let drift_nanos = fault.drift * nanos(now.since(fault.starts_at));
+                fault_error = fault_error + fault.offset_nanos + drift_nanos;
             }
         }
 
         let ClockError { skew_nanos, drift } = self.errors[location];
-        let elapsed = nanos(now.since(self.begins));
+        let elapsed = nanos(now.since(self.epoch));
         let reading = elapsed + skew_nanos + elapsed * drift + fault_error + self.bias_nanos;
         reading.max(MIN_TICK_NANOS)
     }
 
     /// Starts a clock fault. The errors of simultaneous faults add up.
-    pub fn begin_fault(&mut self, fault: ClockFault) {
+    pub fn start_fault(&mut self, fault: ClockFault) {
         self.active_faults.push(fault);
     }
 
@@ -267,20 +267,20 @@ fn max_error_nanos(
         Skew::Normal(deviation) => MAX_DEVIATIONS * nanos(deviation),
         Skew::Uniform(max) => nanos(max),
     };
-    let max_drifted = max_elapsed * MAX_DEVIATIONS * spec.drift_ppm.0 * PPM;
+    let max_drift = max_elapsed * MAX_DEVIATIONS * spec.drift_ppm.0 * PPM;
 
-    let mut bound = max_skew + max_drifted + MIN_TICK_NANOS;
+    let mut bound = max_skew + max_drift + MIN_TICK_NANOS;
     for fault in faults {
-        bound = bound + fault.ahead.abs() + max_elapsed * fault.drift.abs();
+        bound = bound + fault.offset_nanos.abs() + max_elapsed * fault.drift.abs();
     }
     bound
 }
 
 /// The number of the tick that contains a clock reading. `ticks` is the reading divided by the
-/// normal length of a tick. Up to [`EVEN_TICKS`], the result is this quotient rounded down; beyond,
+/// normal length of a tick. Up to [`LINEAR_TICKS`], the result is this quotient rounded down; beyond,
 /// it grows logarithmically.
 fn tick_number(ticks: f64) -> u32 {
-    if ticks < EVEN_TICKS {
+    if ticks < LINEAR_TICKS {
         return ticks as u32;
     }
 
@@ -288,8 +288,8 @@ fn tick_number(ticks: f64) -> u32 {
     // sort like the numbers. Keeping only the leading `BITS_PER_DOUBLING` bits of the mantissa
     // divides each doubling into 2^25 ticks.
     let dropped_bits = f64::MANTISSA_DIGITS - 1 - BITS_PER_DOUBLING;
-    let long_ticks = (ticks.to_bits() >> dropped_bits) - (EVEN_TICKS.to_bits() >> dropped_bits);
-    EVEN_TICKS as u32 + long_ticks as u32
+    let long_ticks = (ticks.to_bits() >> dropped_bits) - (LINEAR_TICKS.to_bits() >> dropped_bits);
+    LINEAR_TICKS as u32 + long_ticks as u32
 }
 
 #[cfg(test)]
@@ -319,7 +319,7 @@ mod tests {
     /// time or by one tick if that is longer. The later write must have the later time stamp, and
     /// the stamp must fit into the 31 bits of a version.
     #[test]
-    fn later_writes_have_later_stamps_long_after_the_end() {
+    fn timestamps_increase_long_after_trial_ends() {
         for duration in [1_000_000_000, 10_000_000_000, 3_600_000_000_000, 1 << 55] {
             let mut clocks = drifting_clock(at(duration));
             let tick = (duration / (1 << 28)).max(2_000);

@@ -5,7 +5,7 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
 use edgelag_base::math::exp2;
-use edgelag_base::{Duration, Probability, Problem, defaults};
+use edgelag_base::{Duration, InputError, Probability, defaults};
 
 /// How clients perform a read-modify-write update.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
@@ -38,7 +38,7 @@ pub struct Retries {
     pub backoff: Duration,
     /// How the wait grows with each further retry; it doubles by default.
     #[serde(default)]
-    pub(crate) growth: Growth,
+    pub(crate) growth: BackoffGrowth,
     /// Maximum wait; default 20 s, as in the AWS SDKs.
     #[serde(default = "Retries::default_longest")]
     pub longest: Duration,
@@ -60,7 +60,7 @@ fn bounded_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u8, D::Er
             Retries::MAX
         );
         let help = "retries must be bounded; to keep trying longer, raise `backoff` and `longest`";
-        D::Error::custom(Problem::new(message).help(help))
+        D::Error::custom(InputError::new(message).help(help))
     })
 }
 
@@ -76,9 +76,9 @@ impl Retries {
     /// The mean wait before a retry that follows `earlier_retries` others, in nanoseconds.
     pub fn mean_backoff_nanos(&self, earlier_retries: u8) -> f64 {
         let growth = match self.growth {
-            Growth::Constant => 1.0,
-            Growth::Linear => f64::from(earlier_retries) + 1.0,
-            Growth::Exponential => exp2(f64::from(earlier_retries.min(100))),
+            BackoffGrowth::Constant => 1.0,
+            BackoffGrowth::Linear => f64::from(earlier_retries) + 1.0,
+            BackoffGrowth::Exponential => exp2(f64::from(earlier_retries.min(100))),
         };
         (self.backoff.as_nanos() as f64 * growth).min(self.longest.as_nanos() as f64)
     }
@@ -104,10 +104,10 @@ impl Jitter {
     }
 
     /// The largest difference from the mean wait, as a share of it; 0 to 1.
-    pub fn share(self) -> f64 {
+    pub fn fraction(self) -> f64 {
         match self {
             Jitter::Switch(is_on) => f64::from(is_on),
-            Jitter::Share(share) => share.as_f64(),
+            Jitter::Share(fraction) => fraction.as_f64(),
         }
     }
 }
@@ -115,7 +115,7 @@ impl Jitter {
 /// How the backoff grows between attempts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Growth {
+pub(crate) enum BackoffGrowth {
     /// All waits are `backoff`.
     Constant,
     /// Each wait is longer than the one before by `backoff`.

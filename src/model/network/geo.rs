@@ -270,7 +270,7 @@ mod tests {
     /// Alexandria, 1421 Jeddah, 1176 Djibouti, 1328 Salalah, 920 Dubai. Perth to Mumbai: 3916 to
     /// Singapore, 3901 Mumbai; through Chennai it would be 27 more.
     #[test]
-    fn paths_follow_the_cables() {
+    fn paths_follow_cables() {
         let marseille = end(43.3, 5.4, Area::Europe);
         let dubai = end(25.2, 55.3, Area::MiddleEast);
         assert_close(path_km(marseille, dubai), 7_382.0, 3.0);
@@ -283,7 +283,7 @@ mod tests {
     /// By hand: from Tel Aviv to an end at the same coordinates that uses the hubs of Europe,
     /// packets travel to the nearest of the hubs, Alexandria, and back: twice 472 km.
     #[test]
-    fn ends_reach_the_hubs_of_their_own_region_only() {
+    fn endpoints_use_only_regional_hubs() {
         let in_levant = end(32.0, 34.8, Area::Levant);
         let in_europe = end(32.0, 34.8, Area::Europe);
 
@@ -318,7 +318,7 @@ mod tests {
 
     /// Each of the cities is in the same country as its nearest hub, or in a neighboring one.
     #[test]
-    fn the_nearest_hub_determines_the_region() {
+    fn nearest_hub_determines_region() {
         assert_eq!(PathEnd::near(at(48.2, 16.4)).region, Area::Europe);
         assert_eq!(PathEnd::near(at(-37.8, 145.0)).region, Area::Oceania);
         assert_eq!(PathEnd::near(at(-34.6, -58.4)).region, Area::SouthAmerica);

@@ -3,7 +3,7 @@
 //! An *exchange* is a request and its response; each of these messages is a *leg*. The *initiator*
 //! sends the request, and the *responder* answers it. These roles do not change with the leg: for a
 //! response, the sender is the responder. Parameters named `from` and `to` mean the sender and the
-//! receiver of one message, except in a [`Route`].
+//! receiver of one message, except in a [`LinkRule`].
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, LocationIx, Rng, RngStream};
@@ -13,7 +13,7 @@ use super::spec::Leg;
 
 /// A rule that sets the delays of some legs between some pairs of locations.
 #[derive(Clone, Debug)]
-pub struct Route {
+pub struct LinkRule {
     /// The locations that begin the exchange; `None` for any.
     pub from: Option<Vec<LocationIx>>,
     /// The locations that respond; `None` for any.
@@ -24,7 +24,7 @@ pub struct Route {
 
 /// The network of a case. It is the same in all trials, and for all seeds.
 ///
-/// A message takes the base delay of its pair of locations plus jitter, unless a [`Route`] sets the
+/// A message takes the base delay of its pair of locations plus jitter, unless a [`LinkRule`] sets the
 /// delay of its leg.
 #[derive(Clone, Debug)]
 pub struct Network {
@@ -35,9 +35,9 @@ pub struct Network {
     /// The formula that gave the base delays; `None` if the scenario states them.
     profile: Option<Profile>,
     /// The delays that routes set.
-    route_delays: Vec<Dist<Duration>>,
+    rule_delays: Vec<Dist<Duration>>,
     /// Indices into `route_delays`, by [`Network::leg_index`]. Empty if there are no routes.
-    route_delay_indices: Vec<Option<u16>>,
+    rule_delay_indices: Vec<Option<u16>>,
     /// Whether any of `route_delays` is half of a round trip. If false,
     /// [`Network::halves_round_trips`] can skip its lookup for every message.
     has_halved_delays: bool,
@@ -53,7 +53,7 @@ impl Network {
         location_count: usize,
         round_trip: impl Fn(LocationIx, LocationIx) -> Duration,
         jitter: Option<Dist<Duration>>,
-        routes: Vec<Route>,
+        rules: Vec<LinkRule>,
     ) -> Network {
         let mut base_delays = Vec::with_capacity(location_count * location_count);
         for from in locations(location_count) {
@@ -67,12 +67,12 @@ impl Network {
             base_delays,
             jitter,
             profile: None,
-            route_delays: Vec::new(),
-            route_delay_indices: Vec::new(),
+            rule_delays: Vec::new(),
+            rule_delay_indices: Vec::new(),
             has_halved_delays: false,
         };
-        for route in routes {
-            network.add_route(route);
+        for rule in rules {
+            network.add_rule(rule);
         }
         network
     }
@@ -92,8 +92,8 @@ impl Network {
 
         for initiator in locations(self.location_count) {
             for responder in locations(self.location_count) {
-                let has_route = |&leg: &Leg| self.route_delay(leg, initiator, responder).is_some();
-                if initiator != responder && !Leg::ALL.iter().all(has_route) {
+                let has_rule = |&leg: &Leg| self.rule_delay(leg, initiator, responder).is_some();
+                if initiator != responder && !Leg::ALL.iter().all(has_rule) {
                     return Some(profile);
                 }
             }
@@ -101,27 +101,27 @@ impl Network {
         None
     }
 
-    fn add_route(&mut self, route: Route) {
+    fn add_rule(&mut self, rule: LinkRule) {
         let count = self.location_count;
-        self.route_delay_indices
+        self.rule_delay_indices
             .resize(Leg::ALL.len() * count * count, None);
 
-        let initiators = route.from.unwrap_or_else(|| locations(count).collect());
-        let responders = route.to.unwrap_or_else(|| locations(count).collect());
+        let initiators = rule.from.unwrap_or_else(|| locations(count).collect());
+        let responders = rule.to.unwrap_or_else(|| locations(count).collect());
 
-        for (leg, delay) in Leg::ALL.into_iter().zip(route.legs) {
+        for (leg, delay) in Leg::ALL.into_iter().zip(rule.legs) {
             let Some(delay) = delay else {
                 continue;
             };
             let delay_index =
-                u16::try_from(self.route_delays.len()).expect("the number of routes is limited");
-            self.has_halved_delays |= delay.is_half();
-            self.route_delays.push(delay);
+                u16::try_from(self.rule_delays.len()).expect("the number of routes is limited");
+            self.has_halved_delays |= delay.is_halved();
+            self.rule_delays.push(delay);
 
             for &initiator in &initiators {
                 for &responder in &responders {
                     let leg_index = self.leg_index(leg, initiator, responder);
-                    self.route_delay_indices[leg_index] = Some(delay_index);
+                    self.rule_delay_indices[leg_index] = Some(delay_index);
                 }
             }
         }
@@ -139,13 +139,13 @@ impl Network {
     }
 
     /// The base delay of a leg between the initiator and the responder.
-    pub(super) fn base_delay_of_leg(
+    pub(super) fn leg_base_delay(
         &self,
         leg: Leg,
         initiator: LocationIx,
         responder: LocationIx,
     ) -> Duration {
-        if leg.is_back() {
+        if leg.is_response() {
             self.base(responder, initiator)
         } else {
             self.base(initiator, responder)
@@ -169,7 +169,7 @@ impl Network {
     ) -> Duration {
         let link = self.link_delay(leg, from, to);
         match link.random {
-            Some(random) => link.base + random.first_of(rng_stream),
+            Some(random) => link.base + random.sample_once(rng_stream),
             None => link.base,
         }
     }
@@ -178,13 +178,13 @@ impl Network {
     /// travel times of many messages without further lookups.
     #[inline]
     pub fn link_delay(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'_> {
-        let route_delay = if leg.is_back() {
-            self.route_delay(leg, to, from)
+        let rule_delay = if leg.is_response() {
+            self.rule_delay(leg, to, from)
         } else {
-            self.route_delay(leg, from, to)
+            self.rule_delay(leg, from, to)
         };
 
-        match route_delay {
+        match rule_delay {
             Some(delay) => LinkDelay {
                 base: Duration::ZERO,
                 random: Some(delay),
@@ -198,39 +198,39 @@ impl Network {
 
     /// Lists every distribution that a message's delay can be drawn from.
     pub fn random_delays(&self) -> impl Iterator<Item = &Dist<Duration>> {
-        self.jitter.iter().chain(&self.route_delays)
+        self.jitter.iter().chain(&self.rule_delays)
     }
 
     /// The delay beyond the shortest of its link that at most one of this many `messages` exceeds.
-    pub fn rare_extra_delay(&self, messages: f64) -> Duration {
-        let mut longest = 0;
+    pub fn extra_delay_tail_bound(&self, messages: f64) -> Duration {
+        let mut max_nanos = 0;
         for delay in self.random_delays() {
-            let rare = delay.rare(messages).as_nanos();
-            longest = longest.max(rare.saturating_sub(delay.least().as_nanos()));
+            let tail_nanos = delay.tail_bound(messages).as_nanos();
+            max_nanos = max_nanos.max(tail_nanos.saturating_sub(delay.min().as_nanos()));
         }
-        Duration::from_nanos(longest)
+        Duration::from_nanos(max_nanos)
     }
 
     /// Identifies the delay that a route sets for a message from its sender to its receiver, if
     /// any.
-    pub fn route_of_message(&self, leg: Leg, from: LocationIx, to: LocationIx) -> Option<usize> {
-        if leg.is_back() {
-            self.route_delay_index(leg, to, from)
+    pub fn message_rule_index(&self, leg: Leg, from: LocationIx, to: LocationIx) -> Option<usize> {
+        if leg.is_response() {
+            self.rule_delay_index(leg, to, from)
         } else {
-            self.route_delay_index(leg, from, to)
+            self.rule_delay_index(leg, from, to)
         }
     }
 
     /// The delay that a route sets for a leg between the initiator and the responder, if any.
     #[inline]
-    pub fn route_delay(
+    pub fn rule_delay(
         &self,
         leg: Leg,
         initiator: LocationIx,
         responder: LocationIx,
     ) -> Option<&Dist<Duration>> {
-        let index = self.route_delay_index(leg, initiator, responder)?;
-        Some(&self.route_delays[index])
+        let index = self.rule_delay_index(leg, initiator, responder)?;
+        Some(&self.rule_delays[index])
     }
 
     /// Whether the delay of this leg is half of a draw from a distribution of whole round trips.
@@ -246,8 +246,8 @@ impl Network {
     ) -> bool {
         self.has_halved_delays
             && self
-                .route_delay(leg, initiator, responder)
-                .is_some_and(Dist::is_half)
+                .rule_delay(leg, initiator, responder)
+                .is_some_and(Dist::is_halved)
     }
 
     /// The travel time of a leg, if it is the same for all messages.
@@ -257,7 +257,7 @@ impl Network {
         initiator: LocationIx,
         responder: LocationIx,
     ) -> Option<Duration> {
-        if let Some(delay) = self.route_delay(leg, initiator, responder) {
+        if let Some(delay) = self.rule_delay(leg, initiator, responder) {
             return delay.as_constant();
         }
 
@@ -265,7 +265,7 @@ impl Network {
             Some(jitter) => jitter.as_constant()?,
             None => Duration::ZERO,
         };
-        Some(self.base_delay_of_leg(leg, initiator, responder) + jitter)
+        Some(self.leg_base_delay(leg, initiator, responder) + jitter)
     }
 
     /// The typical travel time of a request and its response, without jitter. A leg
@@ -283,9 +283,9 @@ impl Network {
 
     /// The typical travel time of one leg, as in [`Network::median_round_trip`].
     pub fn median_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Duration {
-        match self.route_delay(leg, initiator, responder) {
+        match self.rule_delay(leg, initiator, responder) {
             Some(delay) => delay.median(),
-            None => self.base_delay_of_leg(leg, initiator, responder),
+            None => self.leg_base_delay(leg, initiator, responder),
         }
     }
 
@@ -293,22 +293,22 @@ impl Network {
         self.jitter.as_ref()
     }
 
-    pub(super) fn route_delays(&self) -> &[Dist<Duration>] {
-        &self.route_delays
+    pub(super) fn rule_delays(&self) -> &[Dist<Duration>] {
+        &self.rule_delays
     }
 
-    /// The position of [`Network::route_delay`] in [`Network::route_delays`].
+    /// The position of [`Network::rule_delay`] in [`Network::rule_delays`].
     #[inline]
-    pub(super) fn route_delay_index(
+    pub(super) fn rule_delay_index(
         &self,
         leg: Leg,
         initiator: LocationIx,
         responder: LocationIx,
     ) -> Option<usize> {
-        if self.route_delay_indices.is_empty() {
+        if self.rule_delay_indices.is_empty() {
             return None;
         }
-        self.route_delay_indices[self.leg_index(leg, initiator, responder)].map(usize::from)
+        self.rule_delay_indices[self.leg_index(leg, initiator, responder)].map(usize::from)
     }
 
     /// The position in a list with one entry for each ordered pair of locations.
@@ -320,8 +320,8 @@ impl Network {
     /// The position in a list with one entry for each leg and ordered pair of locations.
     #[inline]
     fn leg_index(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> usize {
-        let pairs = self.base_delays.len();
-        leg as usize * pairs + self.pair_index(initiator, responder)
+        let pair_count = self.base_delays.len();
+        leg as usize * pair_count + self.pair_index(initiator, responder)
     }
 }
 
@@ -351,16 +351,16 @@ impl LinkDelay<'_> {
     }
 
     /// The shortest travel time.
-    pub fn least(&self) -> Duration {
-        self.base + self.random.map_or(Duration::ZERO, Dist::least)
+    pub fn min_delay(&self) -> Duration {
+        self.base + self.random.map_or(Duration::ZERO, Dist::min)
     }
 
     /// A travel time that at most one of this many `messages` exceeds.
-    pub fn rare(&self, messages: f64) -> Duration {
+    pub fn tail_bound(&self, messages: f64) -> Duration {
         self.base
             + self
                 .random
-                .map_or(Duration::ZERO, |random| random.rare(messages))
+                .map_or(Duration::ZERO, |random| random.tail_bound(messages))
     }
 
     /// Draws the travel time of one message.
@@ -375,7 +375,7 @@ impl LinkDelay<'_> {
     /// Draws a travel time in nanoseconds for each element of `delays`.
     pub fn sample_each(&self, rng: &mut Rng, delays: &mut [f64]) {
         match self.random {
-            Some(random) => random.sample_each(rng, delays),
+            Some(random) => random.sample_into(rng, delays),
             None => delays.fill(0.0),
         }
 

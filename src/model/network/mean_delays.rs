@@ -11,8 +11,8 @@ use super::spec::Leg;
 pub struct MeanDelays<'a> {
     network: &'a Network,
     jitter_seconds: f64,
-    /// The mean of each of [`Network::route_delays`].
-    route_seconds: Vec<f64>,
+    /// The mean of each of [`Network::rule_delays`].
+    rule_seconds: Vec<f64>,
 }
 
 impl<'a> MeanDelays<'a> {
@@ -24,7 +24,7 @@ impl<'a> MeanDelays<'a> {
         MeanDelays {
             network,
             jitter_seconds: network.jitter().map_or(0.0, mean_seconds),
-            route_seconds: network.route_delays().iter().map(mean_seconds).collect(),
+            rule_seconds: network.rule_delays().iter().map(mean_seconds).collect(),
         }
     }
 
@@ -36,11 +36,11 @@ impl<'a> MeanDelays<'a> {
 
     /// Mean travel time of a message between the initiator and the responder, in seconds.
     pub fn one_way(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> f64 {
-        if let Some(index) = self.network.route_delay_index(leg, initiator, responder) {
-            return self.route_seconds[index];
+        if let Some(index) = self.network.rule_delay_index(leg, initiator, responder) {
+            return self.rule_seconds[index];
         }
 
-        let base = self.network.base_delay_of_leg(leg, initiator, responder);
+        let base = self.network.leg_base_delay(leg, initiator, responder);
         base.as_secs_f64() + self.jitter_seconds
     }
 }
@@ -48,7 +48,7 @@ impl<'a> MeanDelays<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::network::{LegsSpec, Route};
+    use crate::network::{LegsSpec, LinkRule};
     use edgelag_base::dist::DistSpec;
 
     const A: LocationIx = LocationIx(0);
@@ -67,18 +67,18 @@ mod tests {
 
     /// By hand: 40 ms in each direction and 10 ms of jitter; a leg with its own delay takes 5 ms.
     #[test]
-    fn means_include_jitter_and_the_delays_of_legs() {
+    fn means_include_jitter_and_leg_overrides() {
         let legs = LegsSpec {
             read_request: Some(Dist::constant(millis(5))),
             ..LegsSpec::default()
         };
-        let route = Route {
+        let rule = LinkRule {
             from: None,
             to: None,
             legs: legs.into_legs(),
         };
         let jitter = Dist::new(DistSpec::Exponential { mean: millis(10) }).unwrap();
-        let network = Network::new(2, |_, _| millis(80), Some(jitter), vec![route]);
+        let network = Network::new(2, |_, _| millis(80), Some(jitter), vec![rule]);
 
         let means = MeanDelays::new(&network, millis(60_000));
         assert_close(means.round_trip([Leg::Request, Leg::Response], A, B), 0.1);

@@ -11,7 +11,7 @@ mod round_trips;
 mod spec;
 
 pub use geo::{HubDistances, HubGraph, PathEnd};
-pub use links::{LinkDelay, Network, Route};
+pub use links::{LinkDelay, LinkRule, Network};
 pub use mean_delays::MeanDelays;
 pub use profile::{Accuracy, Profile};
 pub use round_trips::{MatrixError, MeasuredPair, RoundTrips, parse_measured_pairs};

@@ -84,14 +84,14 @@ mod tests {
 
     /// Backbone 0.75 + 10 · 2.05 + 20 · 1.33 and public internet 4.9 + 5 · 2.85, by hand.
     #[test]
-    fn the_slope_changes_at_a_thousand_kilometers() {
+    fn slope_changes_at_1000_km() {
         assert!((Profile::Backbone.round_trip_ms(3_000.0) - 47.85).abs() < 1e-9);
         assert!((Profile::PublicInternet.round_trip_ms(500.0) - 19.15).abs() < 1e-9);
     }
 
     /// Light in glass fibre with a refractive index of 1.468 takes 0.979 ms for 100 km and back.
     #[test]
-    fn no_round_trip_is_faster_than_light() {
+    fn round_trips_respect_speed_of_light() {
         for profile in [Profile::Backbone, Profile::PublicInternet] {
             for path_km in [0.0, 10.0, 999.0, 3_000.0, 10_000.0, 30_000.0] {
                 assert!(profile.round_trip_ms(path_km) > 0.979 * path_km / 100.0);

@@ -90,8 +90,8 @@ impl RoundTrips {
 
     /// The round-trip time between two locations, whichever direction the table has.
     pub fn between(&self, from: &str, to: &str) -> Option<&Dist<Duration>> {
-        self.in_direction(from, to)
-            .or_else(|| self.in_direction(to, from))
+        self.get_directed(from, to)
+            .or_else(|| self.get_directed(to, from))
     }
 
     /// Replaces the names of the locations. If two pairs then have the same names, one that already
@@ -108,7 +108,7 @@ impl RoundTrips {
         RoundTrips { by_pair }
     }
 
-    fn in_direction(&self, from: &str, to: &str) -> Option<&Dist<Duration>> {
+    fn get_directed(&self, from: &str, to: &str) -> Option<&Dist<Duration>> {
         self.by_pair.get(&(from.to_owned(), to.to_owned()))
     }
 }
@@ -123,7 +123,7 @@ impl MeasuredPair {
         let percentiles = Percentiles::new(self.percentiles.clone(), None).map_err(|reason| {
             MatrixError::at_line(0, format!("{} to {}: {reason}", self.from, self.to))
         })?;
-        Ok(Dist::through(percentiles))
+        Ok(Dist::from_percentiles(percentiles))
     }
 }
 
@@ -150,7 +150,7 @@ pub fn parse_measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixErr
     let headers = reader
         .headers()
         .map_err(|error| MatrixError::at_line(1, error.to_string()))?;
-    let mut table = PairTable {
+    let mut parser = TableParser {
         layout: TableLayout::detect(headers)?,
         headers: headers.clone(),
         allows_decimal_comma: delimiter != b',',
@@ -158,23 +158,24 @@ pub fn parse_measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixErr
     };
 
     for record in reader.records() {
-        let record = record
-            .map_err(|error| MatrixError::at_line(line_of(error.position()), error.to_string()))?;
-        table.add_row(&record)?;
+        let record = record.map_err(|error| {
+            MatrixError::at_line(line_number(error.position()), error.to_string())
+        })?;
+        parser.add_row(&record)?;
     }
 
-    if table.pairs.list.is_empty() {
+    if parser.pairs.list.is_empty() {
         return Err(MatrixError::Empty);
     }
-    Ok(table.pairs.list)
+    Ok(parser.pairs.list)
 }
 
-fn line_of(position: Option<&csv::Position>) -> u64 {
+fn line_number(position: Option<&csv::Position>) -> u64 {
     position.map_or(0, csv::Position::line)
 }
 
 /// A table while its rows are read.
-struct PairTable {
+struct TableParser {
     headers: StringRecord,
     layout: TableLayout,
     allows_decimal_comma: bool,
@@ -186,11 +187,11 @@ struct PairTable {
 struct PairList {
     list: Vec<MeasuredPair>,
     /// By the names of both locations.
-    known: BTreeMap<(String, String), KnownPair>,
+    by_name: BTreeMap<(String, String), PairEntry>,
 }
 
 #[derive(Clone, Copy)]
-struct KnownPair {
+struct PairEntry {
     /// The index in the list of pairs.
     index: usize,
     /// The line on which the pair first appeared. All its values must be on this line.
@@ -207,13 +208,11 @@ impl PairList {
         percentile: Quantile,
         line: u64,
     ) -> Result<(), MatrixError> {
-        let known = self.find_or_add(from, to, line);
-        let percentiles = &mut self.list[known.index].percentiles;
+        let entry = self.find_or_add(from, to, line);
+        let percentiles = &mut self.list[entry.index].percentiles;
 
-        let is_repeated = percentiles
-            .iter()
-            .any(|other| other.share == percentile.share);
-        if known.line != line || is_repeated {
+        let is_duplicate = percentiles.iter().any(|other| other.q == percentile.q);
+        if entry.line != line || is_duplicate {
             let reason = format!("duplicate pair: {from} to {to}");
             return Err(MatrixError::at_line(line, reason));
         }
@@ -222,8 +221,8 @@ impl PairList {
         Ok(())
     }
 
-    fn find_or_add(&mut self, from: &str, to: &str, line: u64) -> KnownPair {
-        match self.known.entry((from.to_owned(), to.to_owned())) {
+    fn find_or_add(&mut self, from: &str, to: &str, line: u64) -> PairEntry {
+        match self.by_name.entry((from.to_owned(), to.to_owned())) {
             Entry::Occupied(entry) => *entry.get(),
             Entry::Vacant(entry) => {
                 let index = self.list.len();
@@ -232,17 +231,17 @@ impl PairList {
                     to: to.to_owned(),
                     percentiles: Vec::new(),
                 });
-                *entry.insert(KnownPair { index, line })
+                *entry.insert(PairEntry { index, line })
             }
         }
     }
 }
 
-impl PairTable {
+impl TableParser {
     /// Adds the values of a row. In a list, they are the percentiles of one pair. In a matrix, each
     /// belongs to a different pair, whose destination is the header of its column.
     fn add_row(&mut self, record: &StringRecord) -> Result<(), MatrixError> {
-        let line = line_of(record.position());
+        let line = line_number(record.position());
         if record.len() > self.headers.len() {
             let reason = format!(
                 "{} fields, but {} columns",
@@ -258,7 +257,7 @@ impl PairTable {
                 continue;
             }
             let Some(nanos) = self.parse_round_trip(text, column) else {
-                return Err(not_a_time(line, text));
+                return Err(invalid_time_error(line, text));
             };
 
             let from = location_name(record, self.layout.from, "from")?;
@@ -266,7 +265,7 @@ impl PairTable {
                 Some(to) => location_name(record, to, "to")?,
                 None => &self.headers[column.index],
             };
-            let percentile = Quantile::new(column.share, nanos);
+            let percentile = Quantile::new(column.q, nanos);
             self.pairs.add_percentile(from, to, percentile, line)?;
         }
         Ok(())
@@ -298,17 +297,17 @@ fn location_name<'r>(
 ) -> Result<&'r str, MatrixError> {
     record.get(index).ok_or_else(|| {
         let reason = format!("the row ends before the column `{column}`");
-        MatrixError::at_line(line_of(record.position()), reason)
+        MatrixError::at_line(line_number(record.position()), reason)
     })
 }
 
-fn not_a_time(line: u64, text: &str) -> MatrixError {
+fn invalid_time_error(line: u64, text: &str) -> MatrixError {
     const MAX_SHOWN_CHARS: usize = 40;
 
-    let shown: String = text.chars().take(MAX_SHOWN_CHARS).collect();
+    let excerpt: String = text.chars().take(MAX_SHOWN_CHARS).collect();
     MatrixError::at_line(
         line,
-        format!("`{}` is not a round-trip time", shown.escape_debug()),
+        format!("`{}` is not a round-trip time", excerpt.escape_debug()),
     )
 }
 
@@ -325,7 +324,7 @@ struct TableLayout {
 struct ValueColumn {
     index: usize,
     /// The percentile that its values stand for, as a share.
-    share: f64,
+    q: f64,
     /// The unit, in nanoseconds, of values that are written without a unit.
     unit_nanos: f64,
 }
@@ -334,21 +333,21 @@ impl TableLayout {
     /// Guesses the layout from the words in the headers, which differ from provider to provider.
     fn detect(headers: &StringRecord) -> Result<TableLayout, MatrixError> {
         let titles: Vec<ColumnTitle> = headers.iter().map(ColumnTitle::new).collect();
-        let is_one_way = titles.iter().any(ColumnTitle::names_one_way);
+        let is_one_way = titles.iter().any(ColumnTitle::is_one_way);
 
         match find_location_columns(&titles) {
             // A list, with one pair in each row.
             (Some(from), Some(to)) => Ok(TableLayout {
                 from,
                 to: Some(to),
-                values: value_columns_of_list(&titles, from, to)?,
+                values: list_value_columns(&titles, from, to)?,
                 is_one_way,
             }),
             // A matrix. Its origins are in the first column, whatever the title of that column.
             (_, None) if is_matrix(&titles) => Ok(TableLayout {
                 from: 0,
                 to: None,
-                values: value_columns_of_matrix(&titles),
+                values: matrix_value_columns(&titles),
                 is_one_way,
             }),
             (Some(_), None) => Err(MatrixError::Column("to")),
@@ -364,7 +363,7 @@ fn find_location_columns(titles: &[ColumnTitle]) -> (Option<usize>, Option<usize
     let to = find(&["to", "destination", "dest", "dst", "target"]);
 
     match (from, to) {
-        (None, None) if begins_with_pair(titles) => (Some(0), Some(1)),
+        (None, None) if starts_with_pair(titles) => (Some(0), Some(1)),
         // A title such as `from/to` is the corner of a matrix.
         _ if from == to => (from, None),
         _ => (from, to),
@@ -372,31 +371,31 @@ fn find_location_columns(titles: &[ColumnTitle]) -> (Option<usize>, Option<usize
 }
 
 /// Whether the first two titles are like `Region A` and `Region B`, and more columns follow.
-fn begins_with_pair(titles: &[ColumnTitle]) -> bool {
+fn starts_with_pair(titles: &[ColumnTitle]) -> bool {
     let [first, second, third, ..] = titles else {
         return false;
     };
     let has_same_prefix = |other: &ColumnTitle| other.words.first() == first.words.first();
     first.words.len() > 1
         && has_same_prefix(second)
-        && (third.names_a_time() || !has_same_prefix(third))
+        && (third.is_latency() || !has_same_prefix(third))
 }
 
 /// Whether the titles after the first one can be the names of at least two locations.
 fn is_matrix(titles: &[ColumnTitle]) -> bool {
-    titles.len() >= 3 && !titles[1..].iter().any(ColumnTitle::names_a_time)
+    titles.len() >= 3 && !titles[1..].iter().any(ColumnTitle::is_latency)
 }
 
 /// In a matrix, all columns but the first contain values. The title of the first column may name
 /// their unit.
-fn value_columns_of_matrix(titles: &[ColumnTitle]) -> Vec<ValueColumn> {
+fn matrix_value_columns(titles: &[ColumnTitle]) -> Vec<ValueColumn> {
     (1..titles.len())
         .map(|index| titles[0].value_column(index, MEDIAN))
         .collect()
 }
 
 /// The columns of percentiles, or else the column of times that is most likely the typical one.
-fn value_columns_of_list(
+fn list_value_columns(
     titles: &[ColumnTitle],
     from: usize,
     to: usize,
@@ -415,17 +414,17 @@ fn value_columns_of_list(
     }
 
     let (index, title) = candidates
-        .filter(|(_, title)| title.names_a_time() || title.unit_nanos().is_some())
-        .min_by_key(|(_, title)| title.kind_of_time())
+        .filter(|(_, title)| title.is_latency() || title.unit_nanos().is_some())
+        .min_by_key(|(_, title)| title.statistic_kind())
         .ok_or(MatrixError::Column("rtt_ms"))?;
     Ok(vec![title.value_column(index, MEDIAN)])
 }
 
 /// What a title says about its times. The first kind is the best one to take for the round trip.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum KindOfTime {
+enum StatisticKind {
     Typical,
-    Unstated,
+    Unspecified,
     Extreme,
     Variation,
 }
@@ -445,14 +444,14 @@ impl ColumnTitle {
         ColumnTitle { words }
     }
 
-    fn has_any(&self, wanted: &[&str]) -> bool {
+    fn has_any(&self, keywords: &[&str]) -> bool {
         self.words
             .iter()
-            .any(|word| wanted.contains(&word.as_str()))
+            .any(|word| keywords.contains(&word.as_str()))
     }
 
     /// Whether the title says `one-way`, or `owd` for "one-way delay".
-    fn names_one_way(&self) -> bool {
+    fn is_one_way(&self) -> bool {
         let has_one_way = self
             .words
             .windows(2)
@@ -460,19 +459,19 @@ impl ColumnTitle {
         has_one_way || self.has_any(&["owd", "oneway"])
     }
 
-    fn names_a_time(&self) -> bool {
+    fn is_latency(&self) -> bool {
         self.has_any(&["ms", "latency", "median", "rtt"])
     }
 
-    fn kind_of_time(&self) -> KindOfTime {
+    fn statistic_kind(&self) -> StatisticKind {
         if self.has_any(&["stddev", "stdev", "std", "mdev", "jitter"]) {
-            KindOfTime::Variation
+            StatisticKind::Variation
         } else if self.has_any(&["min", "minimum", "best", "max", "maximum", "worst"]) {
-            KindOfTime::Extreme
+            StatisticKind::Extreme
         } else if self.has_any(&["median", "mean", "avg", "average", "rtt", "latency"]) {
-            KindOfTime::Typical
+            StatisticKind::Typical
         } else {
-            KindOfTime::Unstated
+            StatisticKind::Unspecified
         }
     }
 
@@ -494,18 +493,18 @@ impl ColumnTitle {
     /// The share of the first percentile that the title names, such as 0.99 for `p99`.
     fn percentile(&self) -> Option<f64> {
         for word in &self.words {
-            if let Some(PercentileKey::At(share)) = PercentileKey::parse(word) {
-                return Some(share);
+            if let Some(PercentileKey::At(q)) = PercentileKey::parse(word) {
+                return Some(q);
             }
         }
         None
     }
 
     /// A column of values in the unit of this title.
-    fn value_column(&self, index: usize, share: f64) -> ValueColumn {
+    fn value_column(&self, index: usize, q: f64) -> ValueColumn {
         ValueColumn {
             index,
-            share,
+            q,
             unit_nanos: self.unit_nanos().unwrap_or(MILLISECOND),
         }
     }
@@ -516,7 +515,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_row_that_ends_before_a_location_is_an_error() {
+    fn rejects_row_with_missing_location() {
         let message = |table: &str| {
             parse_measured_pairs(table.as_bytes())
                 .unwrap_err()
@@ -541,7 +540,7 @@ mod tests {
 
     /// Each table says that the round trip takes 80 ms.
     #[test]
-    fn other_words_in_titles_do_not_scale_the_values() {
+    fn unrelated_title_words_do_not_scale_values() {
         for (title, value) in [
             ("rtt", "80"),
             ("rtt_s", "0.08"),

@@ -37,7 +37,7 @@ impl Leg {
     ];
 
     /// Whether the message returns to the initiator of the exchange.
-    pub const fn is_back(self) -> bool {
+    pub const fn is_response(self) -> bool {
         matches!(self, Leg::Response | Leg::ReadResponse | Leg::WriteAck)
     }
 }

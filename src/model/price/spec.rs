@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Bytes, Problem, Spanned};
+use edgelag_base::{Bytes, InputError, Spanned};
 
 use super::tariff::{ItemPrice, Tariff};
 use super::{CostItem, Price};
@@ -50,11 +50,11 @@ pub struct PriceSpec {
 pub struct Money(f64);
 
 impl TryFrom<f64> for Money {
-    type Error = Problem;
+    type Error = InputError;
 
-    fn try_from(dollars: f64) -> Result<Money, Problem> {
+    fn try_from(dollars: f64) -> Result<Money, InputError> {
         if !(0.0..=1e9).contains(&dollars) {
-            return Err(Problem::new(format!("`{dollars}` is not a price"))
+            return Err(InputError::new(format!("`{dollars}` is not a price"))
                 .help("use a non-negative amount in US dollars, such as 0.50"));
         }
         Ok(Money(dollars))
@@ -172,19 +172,19 @@ impl PriceSpec {
     /// Combines these prices with a price list. The list supplies every price that `self` does not
     /// set. All replicas have the same prices until [`Price::replica_factors`] is filled.
     pub fn with_defaults_from(&self, list: Option<&PriceSpec>) -> Price {
-        let mut parts = Vec::new();
+        let mut items = Vec::new();
         for item in CostItem::ALL {
-            if let Some(price) = self.price_of(item).or_else(|| list?.price_of(item)) {
-                parts.push((item, price));
+            if let Some(price) = self.item_price(item).or_else(|| list?.item_price(item)) {
+                items.push((item, price));
             }
         }
         Price {
-            parts,
+            items,
             replica_factors: Vec::new(),
         }
     }
 
-    fn price_of(&self, item: CostItem) -> Option<ItemPrice> {
+    fn item_price(&self, item: CostItem) -> Option<ItemPrice> {
         match item {
             CostItem::Reads => self.reads.clone().map(ItemPrice::from),
             CostItem::Writes => self.writes.clone().map(ItemPrice::from),

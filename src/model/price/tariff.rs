@@ -8,7 +8,7 @@ use super::CostItem;
 #[derive(Clone, PartialEq, Debug)]
 pub struct Price {
     /// The cost items that have a price, each once, in the order of [`CostItem::ALL`].
-    pub parts: Vec<(CostItem, ItemPrice)>,
+    pub items: Vec<(CostItem, ItemPrice)>,
     /// For each replica, the factor of its region: machines, requests and storage cost this multiple
     /// of their price there. Empty if all regions cost the same.
     pub replica_factors: Vec<f64>,
@@ -31,21 +31,21 @@ pub struct ItemPrice {
 impl Price {
     /// Whether a cost item can cost anything.
     pub fn charges(&self, item: CostItem) -> bool {
-        self.price_of(item)
+        self.item_price(item)
             .is_some_and(|price| !price.tariff.is_free())
     }
 
     /// Whether some quantity of any item is free each month.
     pub fn has_allowance(&self) -> bool {
-        self.parts
+        self.items
             .iter()
             .any(|(_, price)| price.tariff.included > 0.0)
     }
 
     /// How many units beyond the first are billed for a request whose value has this size. With a
     /// unit of 1 kB, a value of 2.5 kB is billed as three units, so the result is 2.
-    pub fn further_units(&self, item: CostItem, bytes: u64) -> u64 {
-        match self.price_of(item).and_then(|price| price.unit) {
+    pub fn extra_units(&self, item: CostItem, bytes: u64) -> u64 {
+        match self.item_price(item).and_then(|price| price.unit) {
             Some(unit) => bytes.saturating_sub(1) / unit,
             None => 0,
         }
@@ -54,10 +54,10 @@ impl Price {
     /// Returns the number of units billed for reading `bytes` from the replicas, at least 1.
     pub fn read_units(&self, bytes: u64, is_strong: bool) -> u64 {
         let item = CostItem::OriginRequests;
-        let units = 1 + self.further_units(item, bytes);
+        let units = 1 + self.extra_units(item, bytes);
         let is_doubled = is_strong
             && self
-                .price_of(item)
+                .item_price(item)
                 .is_some_and(|price| price.double_if_strong);
         if is_doubled {
             units.saturating_mul(2)
@@ -67,19 +67,22 @@ impl Price {
     }
 
     /// The factor of the region of a replica; 1 if all regions cost the same.
-    pub fn factor_of(&self, replica: ReplicaIx) -> f64 {
+    pub fn replica_factor(&self, replica: ReplicaIx) -> f64 {
         let factor = self.replica_factors.get(replica.index());
         factor.copied().unwrap_or(1.0)
     }
 
     /// The monthly price of one machine of a replica in US dollars; 0 if machines have no price.
     pub fn machine_price(&self, replica: ReplicaIx) -> f64 {
-        let price = self.price_of(CostItem::Machines);
-        price.map_or(0.0, |price| price.tariff.cost(self.factor_of(replica)))
+        let price = self.item_price(CostItem::Machines);
+        price.map_or(0.0, |price| price.tariff.cost(self.replica_factor(replica)))
     }
 
-    fn price_of(&self, item: CostItem) -> Option<&ItemPrice> {
-        let (_, price) = self.parts.iter().find(|(priced, _)| *priced == item)?;
+    fn item_price(&self, item: CostItem) -> Option<&ItemPrice> {
+        let (_, price) = self
+            .items
+            .iter()
+            .find(|(candidate, _)| *candidate == item)?;
         Some(price)
     }
 }

@@ -49,14 +49,14 @@ impl ReplicaAccess<'_> {
         version: Version,
         now: Time,
     ) -> bool {
-        let held = self.read(replica, key, now);
+        let current = self.read(replica, key, now);
 
         match self {
             // Only the observer knows the states of its temporary versions.
             ReplicaAccess::ReadOnly(replicas, joins) if replicas.merges() => {
-                joins.covers(replicas, held, version)
+                joins.covers(replicas, current, version)
             }
-            _ => self.replicas().ignores(key, held, version),
+            _ => self.replicas().ignores(key, current, version),
         }
     }
 
@@ -111,10 +111,12 @@ pub struct ReadJoins {
 
 impl ReadJoins {
     /// Like [`Replicas::covers`], but also for temporary versions.
-    pub fn covers(&self, replicas: &Replicas, held: Version, version: Version) -> bool {
+    pub fn covers(&self, replicas: &Replicas, current: Version, version: Version) -> bool {
         match replicas.states() {
-            Some(table) => self.state(table, held).covers(self.state(table, version)),
-            None => replicas.covers(held, version),
+            Some(table) => self
+                .state(table, current)
+                .covers(self.state(table, version)),
+            None => replicas.covers(current, version),
         }
     }
 
@@ -142,8 +144,8 @@ impl ReadJoins {
         }
 
         let joined = state_a.join(state_b);
-        if let Some(known) = table.known_join(key, joined.view()) {
-            return known;
+        if let Some(existing_version) = table.known_join(key, joined.view()) {
+            return existing_version;
         }
 
         let number = FIRST_TEMPORARY + self.temporary.len() as u32;

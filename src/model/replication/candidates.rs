@@ -10,7 +10,7 @@ pub struct Candidates {
     /// Those that it asks by chance, or in a hedged request.
     pub possible: Vec<ReplicaIx>,
     /// How many replicas it asks at first, without a hedged request.
-    pub asked: u16,
+    pub queried: u16,
     /// How many responses it waits for, 1 or more.
     pub needed: u16,
 }
@@ -19,7 +19,7 @@ impl Candidates {
     /// A read that leaves nothing to chance.
     pub(super) fn exactly(certain: Vec<ReplicaIx>, needed: u16) -> Candidates {
         Candidates {
-            asked: certain.len() as u16,
+            queried: certain.len() as u16,
             certain,
             possible: Vec::new(),
             needed,

@@ -31,7 +31,7 @@ impl Default for CatchUp {
 
 impl CatchUp {
     /// The message for the user if the settings are invalid.
-    pub fn problem(self) -> Option<&'static str> {
+    pub fn validation_error(self) -> Option<&'static str> {
         if self.rate.as_per_second() <= 0.0 {
             return Some("`rate` must be greater than 0/s");
         }

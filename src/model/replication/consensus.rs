@@ -15,19 +15,21 @@ use serde::Deserialize;
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, defaults};
 
-use super::bounds::Bounds;
+use super::bounds::StalenessBounds;
+use super::capabilities::{
+    Capabilities, Election, Leadership, Propagation, Recovery, ReplicationScope, Writer,
+};
 use super::config::{ConfigError, FindLocation, replicas_named};
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant, Timer};
-use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::Propagator;
 use super::lags::{LagParameters, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::{ReadPlan, ReadSteps};
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::replica_set::ReplicaSet;
 use super::requester::Destination;
-use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
 
 /// A replicated log with a leader and majority consensus, as in Raft.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -91,7 +93,7 @@ pub struct ConsensusSpec {
     #[serde(default)]
     pub(crate) uncommitted_reads: bool,
     /// Maximum staleness of reads at followers; needs `reads = "local"`. Default unlimited.
-    pub bounds: Option<Bounds>,
+    pub bounds: Option<StalenessBounds>,
 }
 
 /// How many voters acknowledge a write.
@@ -163,11 +165,11 @@ impl ConsensusSpec {
     }
 
     fn check_uncommitted_reads(&self) -> Result<(), ConfigError> {
-        let answers_alone = matches!(
+        let serves_locally = matches!(
             self.reads,
             ConsensusRead::Local | ConsensusRead::Secondary | ConsensusRead::Lease
         );
-        if self.uncommitted_reads && !answers_alone {
+        if self.uncommitted_reads && !serves_locally {
             let problem = "`uncommitted_reads` needs `reads = \"local\"` or `reads = \"lease\"`";
             return Err(ConfigError::new("uncommitted_reads", problem));
         }
@@ -244,16 +246,23 @@ impl Roles {
             return Err(ConfigError::new("leader", problem));
         }
 
-        let mut with_role = ReplicaSet::EMPTY;
-        let mut find =
-            |field, names| find_replicas(field, names, &mut with_role, placement, find_location);
-        let witnesses = find("witnesses", &spec.witnesses)?;
-        let learners = find("learners", &spec.learners)?;
-        let arbiters = find("arbiters", &spec.arbiters)?;
+        let mut assigned_replicas = ReplicaSet::EMPTY;
+        let mut assign = |field, names| {
+            assign_role(
+                field,
+                names,
+                &mut assigned_replicas,
+                placement,
+                find_location,
+            )
+        };
+        let witnesses = assign("witnesses", &spec.witnesses)?;
+        let learners = assign("learners", &spec.learners)?;
+        let arbiters = assign("arbiters", &spec.arbiters)?;
 
-        let can_lead = |replica| !with_role.contains(replica);
+        let can_lead = |replica| !assigned_replicas.contains(replica);
         let leader = if let Some(name) = &spec.leader {
-            let leader = find_named("leader", name, placement, find_location)?[0];
+            let leader = resolve_name("leader", name, placement, find_location)?[0];
             if !can_lead(leader) {
                 let problem = format!(
                     "the leader `{name}` cannot be a witness, a learner or an arbiter; \
@@ -282,7 +291,7 @@ impl Roles {
 }
 
 /// The replicas that `name` in the parameter `field` stands for; at least one.
-fn find_named(
+fn resolve_name(
     field: &'static str,
     name: &str,
     placement: &Placement,
@@ -297,27 +306,27 @@ fn find_named(
 }
 
 /// The replicas at the locations that the parameter `field` lists. Adds them to those `with_role`.
-fn find_replicas(
+fn assign_role(
     field: &'static str,
     names: &[String],
-    with_role: &mut ReplicaSet,
+    assigned_replicas: &mut ReplicaSet,
     placement: &Placement,
     find_location: FindLocation,
 ) -> Result<ReplicaSet, ConfigError> {
     let mut replicas = ReplicaSet::EMPTY;
 
     for name in names {
-        for replica in find_named(field, name, placement, find_location)? {
+        for replica in resolve_name(field, name, placement, find_location)? {
             if replicas.contains(replica) {
                 return Err(ConfigError::new(field, format!("`{name}` is listed twice")));
             }
-            if with_role.contains(replica) {
+            if assigned_replicas.contains(replica) {
                 let problem = format!(
                     "`{name}` can be in only one of `witnesses`, `arbiters` and `learners`"
                 );
                 return Err(ConfigError::new(field, problem));
             }
-            with_role.insert(replica);
+            assigned_replicas.insert(replica);
             replicas.insert(replica);
         }
     }
@@ -389,19 +398,19 @@ impl Consensus {
     /// A write's timestamp is the end of its commit wait. A read can ignore writes that are younger
     /// than `bounds.age`, but an older one may already have committed by another node's clock, so
     /// the read waits for its timestamp to pass. CockroachDB calls this the uncertainty interval.
-    fn uncertainty_wait(&self, read: &Exchange, context: &PolicyContext) -> Option<Duration> {
+    fn uncertainty_wait(&self, read: &ReplicaOp, context: &PolicyContext) -> Option<Duration> {
         if !self.commit_wait_covers_lag() {
             return None;
         }
 
         let log = context.log();
-        let target = log.as_of(read.begun.earlier_by(self.spec.bounds?.age?));
+        let target = log.as_of(read.started_at.earlier_by(self.spec.bounds?.age?));
         if !log.has_reached(read.serving_replica(), target) {
             return None;
         }
 
         let version = log.version_at(read.key, target.position);
-        let timestamp = log.time_of(read.key, version)? + self.spec.commit_wait;
+        let timestamp = log.applied_at(read.key, version)? + self.spec.commit_wait;
         (timestamp > context.now).then(|| timestamp.since(context.now))
     }
 
@@ -419,14 +428,14 @@ impl Consensus {
     }
 
     /// The voters except the current leader.
-    fn other_voters(&self, placement: &Placement) -> ReplicaSet {
+    fn voting_followers(&self, placement: &Placement) -> ReplicaSet {
         let mut voters = self.roles.voters;
         voters.remove(self.leader(placement));
         voters
     }
 
     fn majority(&self) -> u16 {
-        self.election().majority_with_data()
+        self.election().data_bearing_majority()
     }
 
     /// Returns the replicas that may serve a location's reads. There's always at least one.
@@ -445,7 +454,7 @@ impl Consensus {
     }
 
     fn send_to_voters(&self, message: Message, delivery: Delivery, context: &mut PolicyContext) {
-        for voter in self.other_voters(context.placement).iter() {
+        for voter in self.voting_followers(context.placement).iter() {
             context.effects.push(Effect::Send {
                 from: Participant::Coordinator,
                 to: Participant::Replica(voter),
@@ -456,7 +465,7 @@ impl Consensus {
         }
     }
 
-    fn write(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn write(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         let leader = self.leader(context.placement);
         if self.spec.uncommitted_reads {
             context.apply(leader, write);
@@ -473,26 +482,26 @@ impl Consensus {
         }
 
         // The leader's own log counts toward the majority.
-        self.count_acknowledgment(write, context);
+        self.record_ack(write, context);
     }
 
     /// Counts one more voter that has the write in its log.
-    fn count_acknowledgment(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn record_ack(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         write.responses += 1;
         if write.responses != self.election().write_quorum() {
             return;
         }
 
-        let earliest = write.begun + self.spec.commit_wait;
-        if context.now >= earliest {
+        let earliest_commit = write.started_at + self.spec.commit_wait;
+        if context.now >= earliest_commit {
             self.commit(write, context);
         } else {
-            context.start_timer(Timer::WaitOver, earliest.since(context.now));
+            context.start_timer(Timer::WaitOver, earliest_commit.since(context.now));
         }
     }
 
     /// Applies a write at the leader, responds to the client, and lets all other replicas apply it.
-    fn commit(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn commit(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         let leader = self.leader(context.placement);
         if self.spec.uncommitted_reads {
             // No member waits for the commit to apply the write.
@@ -520,14 +529,14 @@ impl Consensus {
     fn receive_write(
         &self,
         follower: ReplicaIx,
-        write: &mut Exchange,
+        write: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         if self.spec.uncommitted_reads || write.responded.contains(follower) {
             self.replay(follower, write, context);
         } else if self.lags.delays_replay(follower) {
             let replica = follower;
-            context.effects.push(Effect::BeginReplay { replica });
+            context.effects.push(Effect::StartReplay { replica });
         }
         write.responded.insert(follower);
 
@@ -540,7 +549,7 @@ impl Consensus {
     fn receive_commit_notice(
         &self,
         follower: ReplicaIx,
-        write: &mut Exchange,
+        write: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         if write.responded.contains(follower) {
@@ -552,13 +561,13 @@ impl Consensus {
         // If a fault has swallowed the write, the notice brings it along, but it must still be
         // stored.
         if !write.needs_no_store.contains(follower) && !context.holds(follower, write) {
-            let itself = Participant::Replica(follower);
-            context.send(itself, itself, Message::Store);
+            let participant = Participant::Replica(follower);
+            context.send(participant, participant, Message::Store);
         }
     }
 
     /// Lets a follower apply a write as soon as its replay lag allows.
-    fn replay(&self, follower: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+    fn replay(&self, follower: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         if self.lags.delays_replay(follower) {
             context.await_replay(follower);
         } else {
@@ -566,7 +575,7 @@ impl Consensus {
         }
     }
 
-    fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
+    fn read(&self, read: &mut ReplicaOp, context: &mut PolicyContext) {
         let replica = read.serving_replica();
         let leader = self.leader(context.placement);
 
@@ -575,7 +584,7 @@ impl Consensus {
                 let bounds = self.spec.bounds.expect("reads without bounds are local");
                 match self.uncertainty_wait(read, context) {
                     Some(wait) => context.start_timer(Timer::WaitOver, wait),
-                    None => bounds.answer_read(replica, leader, read, context),
+                    None => bounds.serve_read(replica, leader, read, context),
                 }
             }
             ConsensusRead::ReadIndex | ConsensusRead::Log => {
@@ -583,7 +592,7 @@ impl Consensus {
                 self.send_to_voters(Message::ConfirmLeader, delivery, context);
 
                 // The leader's own vote counts toward the majority.
-                self.count_confirmation(read, context);
+                self.record_confirmation(read, context);
             }
             ConsensusRead::Follower => context.send_to(leader, Message::ReadIndex),
             ConsensusRead::Past(age) => read_past(replica, age, read, context),
@@ -591,7 +600,7 @@ impl Consensus {
     }
 
     /// Counts one more voter that has confirmed the leader.
-    fn count_confirmation(&self, read: &mut Exchange, context: &mut PolicyContext) {
+    fn record_confirmation(&self, read: &mut ReplicaOp, context: &mut PolicyContext) {
         read.responses += 1;
         if read.responses == self.majority() {
             context.reply_stored(self.leader(context.placement), read.key);
@@ -602,13 +611,13 @@ impl Consensus {
         &self,
         replica: ReplicaIx,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         match message {
-            Message::Store => self.receive_write(replica, exchange, context),
-            Message::Apply => self.receive_commit_notice(replica, exchange, context),
-            Message::Timer(Timer::Replayed) => context.apply(replica, exchange),
+            Message::Store => self.receive_write(replica, replica_op, context),
+            Message::Apply => self.receive_commit_notice(replica, replica_op, context),
+            Message::Timer(Timer::Replayed) => context.apply(replica, replica_op),
             Message::ConfirmLeader => {
                 let delivery = self.spec.reads.confirmation_delivery();
                 respond(replica, Message::LeaderConfirmed, delivery, context);
@@ -619,9 +628,9 @@ impl Consensus {
                 respond(replica, index, Delivery::Independent, context);
             }
             Message::CaughtUp if self.spec.reads == ConsensusRead::Follower => {
-                context.reply_stored(replica, exchange.key);
+                context.reply_stored(replica, replica_op.key);
             }
-            Message::CaughtUp => self.read(exchange, context),
+            Message::CaughtUp => self.read(replica_op, context),
             _ => {}
         }
     }
@@ -629,7 +638,7 @@ impl Consensus {
     fn receive_at_coordinator(
         &self,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         let placement = context.placement;
@@ -637,25 +646,25 @@ impl Consensus {
         // The coordinator of a follower read is not the leader, so handle its reply before the
         // check of the leadership below.
         if let Message::ReadIndexReply(position) = message {
-            context.await_log(exchange.serving_replica(), position.into());
+            context.await_log(replica_op.serving_replica(), position.into());
             return;
         }
 
-        if exchange.kind == ExchangeKind::Read && message == Message::Timer(Timer::WaitOver) {
-            self.read(exchange, context);
+        if replica_op.kind == ReplicaOpKind::Read && message == Message::Timer(Timer::WaitOver) {
+            self.read(replica_op, context);
             return;
         }
 
         // A coordinator that has lost its leadership ignores late responses: the voters have
         // notified it of the new leader.
-        if placement.at[self.leader(placement)] != exchange.coordinator {
+        if placement.at[self.leader(placement)] != replica_op.coordinator {
             return;
         }
 
         match message {
-            Message::Stored { .. } => self.count_acknowledgment(exchange, context),
-            Message::LeaderConfirmed => self.count_confirmation(exchange, context),
-            Message::Timer(Timer::WaitOver) => self.commit(exchange, context),
+            Message::Stored { .. } => self.record_ack(replica_op, context),
+            Message::LeaderConfirmed => self.record_confirmation(replica_op, context),
+            Message::Timer(Timer::WaitOver) => self.commit(replica_op, context),
             _ => {}
         }
     }
@@ -688,7 +697,7 @@ impl Consensus {
 }
 
 impl Protocol for Consensus {
-    fn traits(&self) -> Traits {
+    fn capabilities(&self) -> Capabilities {
         let reads = match self.spec.reads {
             // The simulation holds back reads at a leader whose lease has expired.
             ConsensusRead::Lease | ConsensusRead::Local | ConsensusRead::Secondary => {
@@ -703,8 +712,8 @@ impl Protocol for Consensus {
             ConsensusRead::Past(age) => ReadPlan::Steps(ReadSteps::LookBack(age)),
         };
 
-        Traits {
-            copies: Copies::Except(self.roles.arbiters),
+        Capabilities {
+            copies: ReplicationScope::Except(self.roles.arbiters),
             writer: Writer::Leader(Leadership {
                 initial: self.roles.initial_leader,
                 election: Some(self.election()),
@@ -722,12 +731,12 @@ impl Protocol for Consensus {
     #[inline]
     fn destinations(
         &self,
-        kind: ExchangeKind,
+        kind: ReplicaOpKind,
         _: KeyId,
         from: LocationIx,
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone {
-        let needs_leader = kind == ExchangeKind::Write || self.spec.reads.is_at_leader();
+        let needs_leader = kind == ReplicaOpKind::Write || self.spec.reads.is_at_leader();
         let readable = self.readable(from, placement);
         let nearest = if needs_leader {
             &[]
@@ -747,10 +756,10 @@ impl Protocol for Consensus {
             .map(|replica| Destination::replica(replica, placement))
     }
 
-    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        match exchange.kind {
-            ExchangeKind::Read => self.read(exchange, context),
-            ExchangeKind::Write => self.write(exchange, context),
+    fn begin(&self, replica_op: &mut ReplicaOp, context: &mut PolicyContext) {
+        match replica_op.kind {
+            ReplicaOpKind::Read => self.read(replica_op, context),
+            ReplicaOpKind::Write => self.write(replica_op, context),
         }
     }
 
@@ -758,23 +767,23 @@ impl Protocol for Consensus {
         &self,
         at: Participant,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         match at {
             Participant::Replica(replica) => {
-                self.receive_at_replica(replica, message, exchange, context);
+                self.receive_at_replica(replica, message, replica_op, context);
             }
-            Participant::Coordinator => self.receive_at_coordinator(message, exchange, context),
+            Participant::Coordinator => self.receive_at_coordinator(message, replica_op, context),
         }
     }
 }
 
 /// Answers with the version committed `age` before the read arrived, as soon as the replica has the
 /// log up to that time.
-fn read_past(replica: ReplicaIx, age: Duration, read: &Exchange, context: &mut PolicyContext) {
+fn read_past(replica: ReplicaIx, age: Duration, read: &ReplicaOp, context: &mut PolicyContext) {
     let log = context.log();
-    let target = log.as_of(read.begun.earlier_by(age));
+    let target = log.as_of(read.started_at.earlier_by(age));
 
     if log.has_reached(replica, target) {
         let version = log.version_at(read.key, target.position);

@@ -3,11 +3,11 @@
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 
 use super::access::ReplicaAccess;
-use super::contacts::Contacts;
 use super::effect::{Effect, Effects, Message, Participant, Timer};
-use super::exchange::Exchange;
+use super::gossip_schedule::GossipSchedule;
 use super::log::{Log, LogTarget};
 use super::placement::Placement;
+use super::replica_op::ReplicaOp;
 use crate::hedge_delay::LatencyQuantiles;
 
 /// The state of a namespace's replicas at an instant, and the buffer for the effects of the policy.
@@ -23,7 +23,7 @@ pub struct PolicyContext<'a> {
     /// version. Pull requests do not count, because they carry no version.
     pub no_other_delivery: bool,
     /// The periodic contacts between replicas, if the policy has any.
-    pub contacts: &'a mut Contacts,
+    pub contacts: &'a mut GossipSchedule,
     /// The latencies of earlier reads at their coordinators, if the policy needs them.
     pub read_latencies: &'a LatencyQuantiles<LocationIx>,
     /// The random stream of the namespace, for schedules that all operations share.
@@ -47,9 +47,9 @@ impl PolicyContext<'_> {
     }
 
     /// Whether a replica has the version of an exchange, or one that covers it.
-    pub(super) fn holds(&self, replica: ReplicaIx, exchange: &Exchange) -> bool {
+    pub(super) fn holds(&self, replica: ReplicaIx, replica_op: &ReplicaOp) -> bool {
         self.replicas
-            .holds(replica, exchange.key, exchange.version, self.now)
+            .holds(replica, replica_op.key, replica_op.version, self.now)
     }
 
     /// Sends a message immediately and independently of others.
@@ -87,8 +87,8 @@ impl PolicyContext<'_> {
     }
 
     /// Stores the version of an exchange at a replica, unless that has a newer one.
-    pub(super) fn apply(&mut self, replica: ReplicaIx, exchange: &Exchange) {
-        self.store(replica, exchange.key, exchange.version);
+    pub(super) fn apply(&mut self, replica: ReplicaIx, replica_op: &ReplicaOp) {
+        self.store(replica, replica_op.key, replica_op.version);
     }
 
     fn store(&mut self, replica: ReplicaIx, key: KeyId, version: Version) {
@@ -98,14 +98,14 @@ impl PolicyContext<'_> {
 
     /// Handles a request of the coordinator in the usual way: the replica acknowledges
     /// a write or repair after applying it, and answers a read with its version.
-    pub(super) fn serve(&mut self, replica: ReplicaIx, request: Message, exchange: &Exchange) {
-        let response = if let Some(version) = exchange.version_to_store(request) {
-            self.store(replica, exchange.key, version);
+    pub(super) fn serve(&mut self, replica: ReplicaIx, request: Message, replica_op: &ReplicaOp) {
+        let response = if let Some(version) = replica_op.version_to_store(request) {
+            self.store(replica, replica_op.key, version);
             Message::Stored { by: replica }
         } else {
             Message::ReadReply {
                 by: replica,
-                version: self.read(replica, exchange.key),
+                version: self.read(replica, replica_op.key),
                 read_at: self.now,
             }
         };
@@ -119,9 +119,9 @@ impl PolicyContext<'_> {
 
     /// Read repair: sends the newest version that a read has found to the replicas that returned an
     /// older version.
-    pub(super) fn repair_outdated(&mut self, exchange: &Exchange) {
-        for replica in exchange.outdated_replicas().iter() {
-            self.send_to(replica, Message::Repair(exchange.version));
+    pub(super) fn repair_outdated(&mut self, replica_op: &ReplicaOp) {
+        for replica in replica_op.outdated_replicas().iter() {
+            self.send_to(replica, Message::Repair(replica_op.version));
         }
     }
 
@@ -140,39 +140,39 @@ impl PolicyContext<'_> {
     }
 
     /// Responds to the client with the join of the responses that a read has collected.
-    pub(super) fn reply_collected(&mut self, exchange: &Exchange) {
+    pub(super) fn reply_collected(&mut self, replica_op: &ReplicaOp) {
         self.effects.push(Effect::Reply {
-            version: exchange.version,
-            read_at: exchange.read_at,
+            version: replica_op.version,
+            read_at: replica_op.read_at,
         });
     }
 
     /// Carries out a write at one replica alone: applies it, commits it and responds to the client.
-    pub(super) fn write_locally(&mut self, replica: ReplicaIx, exchange: &Exchange) {
-        self.apply(replica, exchange);
-        self.commit(exchange);
+    pub(super) fn write_locally(&mut self, replica: ReplicaIx, replica_op: &ReplicaOp) {
+        self.apply(replica, replica_op);
+        self.commit(replica_op);
     }
 
     /// Counts an acknowledgment of a write, and commits it with the `needed`-th one.
-    pub(super) fn count_acknowledgment(&mut self, exchange: &mut Exchange, needed: u16) {
-        exchange.responses += 1;
-        if exchange.responses >= needed {
-            self.commit_once(exchange);
+    pub(super) fn count_acknowledgment(&mut self, replica_op: &mut ReplicaOp, quorum: u16) {
+        replica_op.responses += 1;
+        if replica_op.responses >= quorum {
+            self.commit_once(replica_op);
         }
     }
 
     /// Commits a write that has enough acknowledgments. Only the first call has an effect, so
     /// later acknowledgments do not answer the client again.
-    pub(super) fn commit_once(&mut self, exchange: &mut Exchange) {
-        if !exchange.has_enough {
-            exchange.has_enough = true;
-            self.commit(exchange);
+    pub(super) fn commit_once(&mut self, replica_op: &mut ReplicaOp) {
+        if !replica_op.has_quorum {
+            replica_op.has_quorum = true;
+            self.commit(replica_op);
         }
     }
 
     /// Commits a write, and responds to its client.
-    pub(super) fn commit(&mut self, exchange: &Exchange) {
+    pub(super) fn commit(&mut self, replica_op: &ReplicaOp) {
         self.effects.push(Effect::Commit);
-        self.reply(exchange.version);
+        self.reply(replica_op.version);
     }
 }

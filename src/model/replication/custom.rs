@@ -20,8 +20,8 @@ use super::candidates::Candidates;
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
-use super::exchange::Exchange;
 use super::placement::Placement;
+use super::replica_op::ReplicaOp;
 use super::replica_set::ReplicaSet;
 
 /// An exchange records its acknowledgments in a [`ReplicaSet`].
@@ -74,7 +74,7 @@ pub trait ReplicationPolicy: Debug + Send + Sync {
 /// version among those responses.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadQuorum {
-    ask: ReplicaSet,
+    replicas: ReplicaSet,
     wait_for: u16,
 }
 
@@ -83,18 +83,17 @@ impl ReadQuorum {
     ///
     /// # Panics
     /// `wait_for` is 0 or exceeds the number of distinct replicas, or a replica is 64 or higher.
-    pub fn new(ask: &[u16], wait_for: u16) -> ReadQuorum {
-        let all_fit = ask.iter().all(|&replica| replica < ReplicaSet::CAPACITY);
-        let replicas: ReplicaSet = ask.iter().copied().map(ReplicaIx).collect();
+    pub fn new(replica_ids: &[u16], wait_for: u16) -> ReadQuorum {
+        let all_fit = replica_ids
+            .iter()
+            .all(|&replica| replica < ReplicaSet::CAPACITY);
+        let replicas: ReplicaSet = replica_ids.iter().copied().map(ReplicaIx).collect();
         assert!(
             all_fit && (1..=replicas.count()).contains(&wait_for),
-            "a read cannot wait for {wait_for} of the replicas {ask:?}"
+            "a read cannot wait for {wait_for} of the replicas {replica_ids:?}"
         );
 
-        ReadQuorum {
-            ask: replicas,
-            wait_for,
-        }
+        ReadQuorum { replicas, wait_for }
     }
 
     /// Queries a single replica.
@@ -107,7 +106,7 @@ impl ReadQuorum {
 
     /// Visits the replicas in ascending order, and returns the number of responses needed.
     pub(super) fn for_each(self, visit: impl FnMut(ReplicaIx)) -> u16 {
-        self.ask.iter().for_each(visit);
+        self.replicas.iter().for_each(visit);
         self.wait_for
     }
 }
@@ -130,20 +129,20 @@ impl<'a> Operation<'a> {
     /// Describes an exchange to the policy. [`Operation::nearest`] borrows from `buffer`, which
     /// avoids an allocation.
     fn new(
-        exchange: &Exchange,
+        replica_op: &ReplicaOp,
         placement: &'a Placement,
         buffer: &'a mut [u16; MAX_REPLICAS],
     ) -> Operation<'a> {
-        let nearest = &placement.nearest[exchange.coordinator];
-        for (number, replica) in buffer.iter_mut().zip(nearest) {
-            *number = replica.0;
+        let nearest = &placement.nearest[replica_op.coordinator];
+        for (slot, replica) in buffer.iter_mut().zip(nearest) {
+            *slot = replica.0;
         }
 
         Operation {
-            key: exchange.key.0,
+            key: replica_op.key.0,
             nearest: &buffer[..nearest.len()],
-            random: exchange.rng_stream.bits(),
-            location: exchange.coordinator,
+            random: replica_op.rng_stream.bits(),
+            location: replica_op.coordinator,
             placement,
         }
     }
@@ -164,16 +163,16 @@ pub struct CustomSpec(pub String);
 
 /// Runs a [`ReplicationPolicy`], and panics if it returns an invalid result.
 #[derive(Clone, Debug)]
-pub struct Custom {
+pub struct CustomProtocol {
     policy: Arc<dyn ReplicationPolicy>,
 }
 
-impl Custom {
+impl CustomProtocol {
     pub(super) fn new(
         spec: &CustomSpec,
         placement: &Placement,
         policies: &CustomPolicies,
-    ) -> Result<Custom, ConfigError> {
+    ) -> Result<CustomProtocol, ConfigError> {
         let CustomSpec(name) = spec;
         let Some(policy) = policies.get(name) else {
             return Err(ConfigError::for_policy(format!(
@@ -187,18 +186,18 @@ impl Custom {
             )));
         }
 
-        Ok(Custom {
+        Ok(CustomProtocol {
             policy: Arc::clone(policy),
         })
     }
 
     /// The quorum that the policy chooses for a read.
-    pub(super) fn read_quorum(&self, read: &Exchange, placement: &Placement) -> ReadQuorum {
+    pub(super) fn read_quorum(&self, read: &ReplicaOp, placement: &Placement) -> ReadQuorum {
         let mut buffer = [0; MAX_REPLICAS];
         let operation = Operation::new(read, placement, &mut buffer);
 
         let quorum = self.policy.read(&operation);
-        for ReplicaIx(replica) in quorum.ask.iter() {
+        for ReplicaIx(replica) in quorum.replicas.iter() {
             assert!(
                 replica < placement.count(),
                 "{:?}: a read asks replica {replica}, which does not exist",
@@ -212,7 +211,7 @@ impl Custom {
     ///
     /// The policy is a black box, so this samples it. Assuming that it may ask any replica would
     /// report a staleness window for policies that are never stale, such as chain replication.
-    pub(super) fn candidates(&self, read: &Exchange, placement: &Placement) -> Vec<Candidates> {
+    pub(super) fn candidates(&self, read: &ReplicaOp, placement: &Placement) -> Vec<Candidates> {
         let mut quorums = Vec::new();
 
         let streams = RngStream::for_trial(0, 0);
@@ -227,7 +226,7 @@ impl Custom {
 
         quorums
             .iter()
-            .map(|quorum| Candidates::exactly(quorum.ask.iter().collect(), quorum.wait_for))
+            .map(|quorum| Candidates::exactly(quorum.replicas.iter().collect(), quorum.wait_for))
             .collect()
     }
 
@@ -235,12 +234,12 @@ impl Custom {
     pub(super) fn forward_write(
         &self,
         sender: Participant,
-        exchange: &Exchange,
+        replica_op: &ReplicaOp,
         context: &mut PolicyContext,
     ) {
         let placement = context.placement;
         let mut buffer = [0; MAX_REPLICAS];
-        let write = Operation::new(exchange, placement, &mut buffer);
+        let write = Operation::new(replica_op, placement, &mut buffer);
 
         for receiver in 0..placement.count() {
             assert!(
@@ -286,11 +285,15 @@ impl Custom {
     }
 
     /// Whether the acknowledgments so far are enough for the policy to commit a write.
-    pub(super) fn commits(&self, exchange: &Exchange, placement: &Placement) -> bool {
+    pub(super) fn commits(&self, replica_op: &ReplicaOp, placement: &Placement) -> bool {
         let mut buffer = [0; MAX_REPLICAS];
-        let write = Operation::new(exchange, placement, &mut buffer);
+        let write = Operation::new(replica_op, placement, &mut buffer);
 
-        let acknowledged: Vec<u16> = exchange.responded.iter().map(|replica| replica.0).collect();
+        let acknowledged: Vec<u16> = replica_op
+            .responded
+            .iter()
+            .map(|replica| replica.0)
+            .collect();
         self.policy.commits(&write, &acknowledged)
     }
 }

@@ -2,27 +2,27 @@
 
 use edgelag_base::{KeyId, LocationIx};
 
+use super::capabilities::{Capabilities, Propagation, Recovery, ReplicationScope, Writer};
 use super::context::PolicyContext;
-use super::custom::Custom;
+use super::custom::CustomProtocol;
 use super::effect::{Message, Participant};
-use super::exchange::{Exchange, ExchangeKind};
-use super::first_of::{Asked, FirstOf};
+use super::first_responses::{FirstResponses, ReadTargets};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::quorum::ReadRepair;
 use super::read_plan::ReadPlan;
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
-use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
-impl Protocol for Custom {
-    fn traits(&self) -> Traits {
-        Traits {
-            copies: Copies::Everywhere,
+impl Protocol for CustomProtocol {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            copies: ReplicationScope::Everywhere,
             writer: Writer::Coordinator { merges: false },
             propagation: Propagation::Opaque,
             recovery: Recovery::CatchUp,
-            reads: ReadPlan::FirstOf(FirstOf {
-                asked: Asked::Custom(self.clone()),
+            reads: ReadPlan::FirstOf(FirstResponses {
+                targets: ReadTargets::Custom(self.clone()),
                 repair: ReadRepair::None,
             }),
             reads_are_fresh: false,
@@ -32,7 +32,7 @@ impl Protocol for Custom {
     #[inline]
     fn destinations(
         &self,
-        _: ExchangeKind,
+        _: ReplicaOpKind,
         _: KeyId,
         from: LocationIx,
         _: &Placement,
@@ -40,7 +40,7 @@ impl Protocol for Custom {
         std::iter::once(Destination::coordinator(from))
     }
 
-    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn begin(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         self.forward_write(Participant::Coordinator, write, context);
     }
 
@@ -48,27 +48,27 @@ impl Protocol for Custom {
         &self,
         at: Participant,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         if let Participant::Replica(replica) = at {
-            context.serve(replica, message, exchange);
+            context.serve(replica, message, replica_op);
             if message == Message::Store {
-                self.forward_write(at, exchange, context);
+                self.forward_write(at, replica_op, context);
             }
             return;
         }
 
         // From here on, the message has arrived at the coordinator.
         // It ignores responses that arrive after the client has its result.
-        if exchange.has_enough {
+        if replica_op.has_quorum {
             return;
         }
 
         if let Message::Stored { by } = message {
-            exchange.responded.insert(by);
-            if self.commits(exchange, context.placement) {
-                context.commit_once(exchange);
+            replica_op.responded.insert(by);
+            if self.commits(replica_op, context.placement) {
+                context.commit_once(replica_op);
             }
         }
     }

@@ -3,7 +3,7 @@
 
 use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
 
-use super::log::{LogTarget, Position};
+use super::log::{LogPosition, LogTarget};
 
 /// A participant of an exchange.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -41,7 +41,7 @@ pub enum Message {
     /// Requests the leader's position in the log (read index).
     ReadIndex,
     /// Responds to [`Message::ReadIndex`]: the read must wait until its replica has reached it.
-    ReadIndexReply(Position),
+    ReadIndexReply(LogPosition),
     /// Asks a voter to confirm the leadership of the sender.
     ConfirmLeader,
     /// Confirms the leadership.
@@ -128,12 +128,12 @@ pub enum Effect {
         target: LogTarget,
     },
     /// Lets the replay lag of the exchange's write begin at a follower that may not apply it yet.
-    BeginReplay {
+    StartReplay {
         /// The follower that has received the write.
         replica: ReplicaIx,
     },
     /// Delivers [`Timer::Replayed`] to a follower after its replay lag, and after all writes that
-    /// it awaits already. The lag begins now, unless [`Effect::BeginReplay`] has begun it.
+    /// it awaits already. The lag begins now, unless [`Effect::StartReplay`] has begun it.
     AwaitReplay {
         /// The follower that has received the write.
         replica: ReplicaIx,

@@ -6,22 +6,22 @@
 
 use edgelag_base::{ReplicaIx, Time, Version};
 
-use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
 use super::effect::{Effect, Message, Participant, Timer};
-use super::exchange::Exchange;
-use super::homes::Homes;
+use super::gossip_schedule::GossipScheduleSpec;
+use super::homes::HomeReplicas;
+use super::replica_op::ReplicaOp;
 
 /// The spread of a write among the home replicas of its key.
 pub(super) struct Epidemic<'a> {
-    pub(super) spec: &'a ContactsSpec,
-    pub(super) homes: Homes,
+    pub(super) spec: &'a GossipScheduleSpec,
+    pub(super) homes: HomeReplicas,
 }
 
 impl Epidemic<'_> {
     /// Waits for the next contact, unless all home replicas have the version or the simulated time
     /// has ended.
-    pub(super) fn keep_spreading(&self, write: &Exchange, context: &mut PolicyContext) {
+    pub(super) fn keep_spreading(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         if context.now >= Time::END {
             return;
         }
@@ -37,7 +37,7 @@ impl Epidemic<'_> {
         &self,
         at: Participant,
         message: Message,
-        write: &Exchange,
+        write: &ReplicaOp,
         context: &mut PolicyContext,
     ) {
         if message == Message::Timer(Timer::Contact) {
@@ -63,7 +63,7 @@ impl Epidemic<'_> {
     }
 
     /// Carries out the contacts of this instant.
-    fn spread_write(&self, write: &Exchange, context: &mut PolicyContext) {
+    fn spread_write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         // The version can be gone for good, for example with the only disk that stored it.
         let is_lost =
             context.no_other_delivery && !self.homes.iter().any(|home| context.holds(home, write));
@@ -74,7 +74,7 @@ impl Epidemic<'_> {
         let now = context.now;
         let contacts = context
             .contacts
-            .at_instant(self.spec, self.homes, now, context.rng_stream);
+            .contacts_at(self.spec, self.homes, now, context.rng_stream);
         for contact in contacts {
             let initiator = contact.initiator;
             let has_version = context
@@ -103,7 +103,7 @@ impl Epidemic<'_> {
     /// A replica that has missed the delete still has the old value. It gives this value back to
     /// replicas that have dropped the tombstone. The contacts end when no replica has the old
     /// value, or no replica is left to take it back.
-    fn spread_old_values(&self, delete: &Exchange, context: &mut PolicyContext) {
+    fn spread_old_values(&self, delete: &ReplicaOp, context: &mut PolicyContext) {
         let now = context.now;
         let held_by = |replica| context.replicas.read(replica, delete.key, now);
 
@@ -111,29 +111,32 @@ impl Epidemic<'_> {
             .homes
             .iter()
             .any(|home| is_old_value(held_by(home), delete));
-        let any_forgotten = self
+        let any_purged = self
             .homes
             .iter()
             .any(|home| held_by(home) == delete.version);
-        if now >= Time::END || !any_old_value || !any_forgotten {
+        if now >= Time::END || !any_old_value || !any_purged {
             return;
         }
 
         let contacts = context
             .contacts
-            .at_instant(self.spec, self.homes, now, context.rng_stream);
+            .contacts_at(self.spec, self.homes, now, context.rng_stream);
         for contact in contacts {
-            let at_initiator = held_by(contact.initiator);
-            let at_partner = held_by(contact.partner);
+            let initiator_version = held_by(contact.initiator);
+            let partner_version = held_by(contact.partner);
             let initiator = Participant::Replica(contact.initiator);
             let partner = Participant::Replica(contact.partner);
 
-            if self.spec.direction.pushes() && can_revive(at_initiator, at_partner, delete) {
-                let push = Effect::send(initiator, partner, Message::Revive(at_initiator));
+            if self.spec.direction.pushes()
+                && can_revive(initiator_version, partner_version, delete)
+            {
+                let push = Effect::send(initiator, partner, Message::Revive(initiator_version));
                 context.effects.push(push);
             }
-            if self.spec.direction.pulls() && can_revive(at_partner, at_initiator, delete) {
-                let pull = Effect::send(partner, initiator, Message::Revive(at_partner));
+            if self.spec.direction.pulls() && can_revive(partner_version, initiator_version, delete)
+            {
+                let pull = Effect::send(partner, initiator, Message::Revive(partner_version));
                 context.effects.push(pull);
             }
         }
@@ -152,17 +155,17 @@ impl Epidemic<'_> {
 }
 
 /// Whether a replica that holds `held` has missed a delete, and still has a value.
-fn is_old_value(held: Version, delete: &Exchange) -> bool {
-    held < delete.version && !held.is_absent()
+fn is_old_value(stored: Version, delete: &ReplicaOp) -> bool {
+    stored < delete.version && !stored.is_absent()
 }
 
 /// Whether the sender has an old value, and the receiver nothing but the expired tombstone.
-fn can_revive(at_sender: Version, at_receiver: Version, delete: &Exchange) -> bool {
-    is_old_value(at_sender, delete) && at_receiver == delete.version
+fn can_revive(sender_version: Version, receiver_version: Version, delete: &ReplicaOp) -> bool {
+    is_old_value(sender_version, delete) && receiver_version == delete.version
 }
 
 /// Stores an old value again at a replica that has forgotten the delete.
-fn revive(replica: ReplicaIx, old: Version, delete: &Exchange, context: &mut PolicyContext) {
+fn revive(replica: ReplicaIx, old: Version, delete: &ReplicaOp, context: &mut PolicyContext) {
     let key = delete.key;
 
     // Another version may have arrived while the old value was on its way.

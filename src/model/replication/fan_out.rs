@@ -14,9 +14,9 @@ use edgelag_base::{Duration, LocationIx, NextPeriod, ReplicaIx, RngStream, Time}
 use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
-use super::exchange::Exchange;
-use super::lags::{LagParameters, LagStep, LongestOf, ReplicaLags};
+use super::lags::{LagParameters, LagStep, ReplicaLags, UpperBoundFn};
 use super::placement::Placement;
+use super::replica_op::ReplicaOp;
 
 /// How writes reach the followers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
@@ -74,8 +74,8 @@ impl Propagator {
             if lags.lag.is_some() {
                 return Err(ConfigError::new("lag", problem));
             }
-            for (name, own) in lags.per_replica {
-                if own.lag.is_some() {
+            for (name, overrides) in lags.per_replica {
+                if overrides.lag.is_some() {
                     return Err(ConfigError::for_entry("per_replica", name, problem));
                 }
             }
@@ -109,7 +109,7 @@ impl Propagator {
     fn time_to_triggered_pull(
         &self,
         follower: ReplicaIx,
-        write: &Exchange,
+        write: &ReplicaOp,
         placement: &Placement,
     ) -> Option<Duration> {
         let triggers = self.pull_triggers.as_ref()?;
@@ -121,9 +121,9 @@ impl Propagator {
             .rng_stream
             .named("triggered pull")
             .substream(u64::from(follower.0));
-        let rate = triggers.rate_at(placement.at[follower], write.begun);
-        let gaps: f64 = stream.rng().sample(Exp1);
-        (rate > 0.0).then(|| Duration::from_secs_f64(gaps / rate))
+        let rate = triggers.rate_at(placement.at[follower], write.started_at);
+        let unit_gap: f64 = stream.rng().sample(Exp1);
+        (rate > 0.0).then(|| Duration::from_secs_f64(unit_gap / rate))
     }
 
     /// Followers receive writes straight from the source, in log order.
@@ -136,7 +136,7 @@ impl Propagator {
     }
 
     /// Whether followers receive or apply writes in order.
-    pub(super) fn keeps_order(&self) -> bool {
+    pub(super) fn preserves_order(&self) -> bool {
         matches!(self.fan_out, FanOut::Log | FanOut::Tree(_)) || self.lags.delays_any_replay()
     }
 
@@ -151,7 +151,7 @@ impl Propagator {
     }
 
     /// Whether writes wait for a poll or any lag.
-    pub(super) fn delays(&self) -> bool {
+    pub(super) fn delays_writes(&self) -> bool {
         self.poll_timer().is_some() || !self.lags.distributions().is_empty()
     }
 
@@ -165,19 +165,19 @@ impl Propagator {
     /// The time until followers lag as much as in steady state: one interval between transfers, and
     /// twice the mean lag. Lags count as at most `max`.
     pub(super) fn typical_lag(&self, max: Duration) -> Duration {
-        self.interval() + self.lags.typical(max)
+        self.poll_interval() + self.lags.typical(max)
     }
 
     /// See [`Policy::longest_lag`](super::Policy::longest_lag).
-    pub(super) fn longest_lag(&self, longest: LongestOf) -> Duration {
+    pub(super) fn longest_lag(&self, upper_bound: UpperBoundFn) -> Duration {
         if self.relays() {
             return Duration::MAX;
         }
-        self.interval() + self.lags.longest(longest)
+        self.poll_interval() + self.lags.longest(upper_bound)
     }
 
     /// The time between two transfers.
-    const fn interval(&self) -> Duration {
+    const fn poll_interval(&self) -> Duration {
         match self.fan_out {
             FanOut::Pull(every) => every,
             FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Duration::ZERO,
@@ -185,7 +185,7 @@ impl Propagator {
     }
 
     /// Sends a write from `source`, the replica of its coordinator, to the followers.
-    pub(super) fn send(&self, source: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+    pub(super) fn send(&self, source: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         let placement = context.placement;
         let followers = placement.replicas_except(source);
 
@@ -206,10 +206,10 @@ impl Propagator {
                     let poll = PollTimer { every }.next(follower, context.rng_stream, context.now);
                     let batch = Delivery::Batched((poll.number + 1) as u32);
                     match self.time_to_triggered_pull(follower, write, placement) {
-                        Some(delay) if delay < poll.begins_in => {
+                        Some(delay) if delay < poll.starts_in => {
                             send_write(follower, delay, Delivery::Independent, context);
                         }
-                        _ => send_write(follower, poll.begins_in, batch, context),
+                        _ => send_write(follower, poll.starts_in, batch, context),
                     }
                 }
             }
@@ -228,11 +228,11 @@ impl Propagator {
         follower: ReplicaIx,
         placement: &Placement,
     ) -> impl Iterator<Item = ReplicaIx> {
-        let in_tree = match self.fan_out {
+        let tree_children = match self.fan_out {
             FanOut::Tree(width) => Some(children(root, follower, width, placement)),
             FanOut::PerKey | FanOut::Log | FanOut::Pull(_) => None,
         };
-        in_tree.into_iter().flatten()
+        tree_children.into_iter().flatten()
     }
 
     /// Forwards a write that `replica` has received to its children in the tree below `root`.

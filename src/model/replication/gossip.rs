@@ -8,28 +8,28 @@ use serde::Deserialize;
 use edgelag_base::math::log2;
 use edgelag_base::{Duration, KeyId, LocationIx};
 
+use super::capabilities::{Capabilities, Propagation, Recovery, ReplicationScope, Writer};
 use super::config::ConfigError;
-use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
 use super::epidemic::Epidemic;
-use super::exchange::{Exchange, ExchangeKind};
-use super::homes::Homes;
+use super::gossip_schedule::GossipScheduleSpec;
+use super::homes::HomeReplicas;
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::ReadPlan;
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
-use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// Gossip between replicas.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(transparent)]
-pub struct GossipSpec(ContactsSpec);
+pub struct GossipSpec(GossipScheduleSpec);
 
 /// A checked gossip policy.
 #[derive(Clone, Debug)]
 pub struct Gossip {
-    contacts: ContactsSpec,
+    schedule: GossipScheduleSpec,
 }
 
 impl Gossip {
@@ -38,29 +38,29 @@ impl Gossip {
         contacts.check(placement.count())?;
 
         Ok(Gossip {
-            contacts: contacts.clone(),
+            schedule: contacts.clone(),
         })
     }
 
     fn epidemic(&self, placement: &Placement) -> Epidemic<'_> {
         Epidemic {
-            spec: &self.contacts,
-            homes: Homes::first(placement.count()),
+            spec: &self.schedule,
+            homes: HomeReplicas::first(placement.count()),
         }
     }
 }
 
 impl Protocol for Gossip {
-    fn traits(&self) -> Traits {
-        Traits {
-            copies: Copies::Everywhere,
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            copies: ReplicationScope::Everywhere,
             writer: Writer::AnyReplica { merges: true },
             propagation: Propagation::Gossip {
-                every: self.contacts.every,
+                every: self.schedule.every,
             },
             recovery: Recovery::Repair {
                 hint_delay: None,
-                anti_entropy: Some(self.contacts.clone()),
+                anti_entropy: Some(self.schedule.clone()),
             },
             reads: ReadPlan::Local,
             reads_are_fresh: false,
@@ -70,7 +70,7 @@ impl Protocol for Gossip {
     #[inline]
     fn destinations(
         &self,
-        _: ExchangeKind,
+        _: ReplicaOpKind,
         _: KeyId,
         from: LocationIx,
         placement: &Placement,
@@ -78,7 +78,7 @@ impl Protocol for Gossip {
         Destination::nearest_replicas(from, placement)
     }
 
-    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn begin(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         context.write_locally(write.serving_replica(), write);
 
         let epidemic = self.epidemic(context.placement);
@@ -89,11 +89,11 @@ impl Protocol for Gossip {
         &self,
         at: Participant,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         let epidemic = self.epidemic(context.placement);
-        epidemic.receive(at, message, exchange, context);
+        epidemic.receive(at, message, replica_op, context);
     }
 }
 

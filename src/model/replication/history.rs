@@ -12,7 +12,7 @@ use super::expirations::Expirations;
 /// A record that a replica has received a version. Afterward the replica stores that version, or
 /// another version that covers it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Applied {
+pub struct AppliedVersion {
     /// The key that was written.
     pub key: KeyId,
     /// The replica that received the version.
@@ -34,8 +34,8 @@ struct HeldVersion {
 /// before the first one.
 #[inline]
 fn held_at(versions: &[HeldVersion], at: Time) -> Option<Version> {
-    let stored_by_then = versions.partition_point(|held| held.since <= at);
-    let latest = versions[..stored_by_then].last()?;
+    let end = versions.partition_point(|entry| entry.since <= at);
+    let latest = versions[..end].last()?;
     Some(latest.version)
 }
 
@@ -45,7 +45,7 @@ pub struct VersionHistory {
     initial: InitialVersions,
     /// The keys that were written. Only these keys have entries in `replicas`, where the index of a
     /// key is its rank in this set.
-    written: Arc<KeySet>,
+    written_keys: Arc<KeySet>,
     replicas: Vec<ReplicaHistory>,
     expirations: Expirations,
 }
@@ -54,19 +54,19 @@ impl VersionHistory {
     /// Builds the history of `count` replicas from the initial version of each key and the versions
     /// applied to the `written` keys, in order of time.
     pub fn new(
-        count: u16,
+        replica_count: u16,
         initial: InitialVersions,
-        written: Arc<KeySet>,
-        applied: &[Applied],
+        written_keys: Arc<KeySet>,
+        applied: &[AppliedVersion],
         expirations: Expirations,
     ) -> VersionHistory {
-        let replicas = (0..count)
-            .map(|replica| ReplicaHistory::new(ReplicaIx(replica), &written, applied))
+        let replicas = (0..replica_count)
+            .map(|replica| ReplicaHistory::new(ReplicaIx(replica), &written_keys, applied))
             .collect();
 
         VersionHistory {
             initial,
-            written,
+            written_keys,
             replicas,
             expirations,
         }
@@ -84,22 +84,22 @@ impl VersionHistory {
     /// The version that a replica stored at a time, expired or not.
     #[inline]
     pub(super) fn version_at(&self, replica: ReplicaIx, key: KeyId, at: Time) -> Version {
-        if let Some(rank) = self.written.rank(key)
-            && let Some(version) = held_at(self.replicas[replica].versions_of(rank), at)
+        if let Some(rank) = self.written_keys.rank(key)
+            && let Some(version) = held_at(self.replicas[replica].versions_for_rank(rank), at)
         {
             return version;
         }
 
-        self.initial.of(key)
+        self.initial.get(key)
     }
 
     /// See [`Replicas::prefetch`](super::Replicas::prefetch).
     #[inline]
     pub(super) fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
         let history = &self.replicas[replica];
-        let start = history.starts[self.written.rank_or_zero(key)] as usize;
+        let start = history.starts[self.written_keys.rank_or_zero(key)] as usize;
         let first = history.versions.get(start);
-        first.map_or(0, |held| held.since.ordinal())
+        first.map_or(0, |entry| entry.since.ordinal())
     }
 }
 
@@ -115,12 +115,16 @@ struct ReplicaHistory {
 impl ReplicaHistory {
     /// Groups the versions that one replica has applied by key. The counting sort is stable, so the
     /// versions of each key stay in order of time.
-    fn new(replica: ReplicaIx, written: &KeySet, applied: &[Applied]) -> ReplicaHistory {
-        let applied_here = applied.iter().filter(|step| step.replica == replica);
+    fn new(
+        replica: ReplicaIx,
+        written_keys: &KeySet,
+        applied: &[AppliedVersion],
+    ) -> ReplicaHistory {
+        let records = applied.iter().filter(|record| record.replica == replica);
 
-        let mut starts: Vec<u32> = vec![0; written.count() + 1];
-        for step in applied_here.clone() {
-            starts[written.rank_below(step.key) + 1] += 1;
+        let mut starts: Vec<u32> = vec![0; written_keys.count() + 1];
+        for record in records.clone() {
+            starts[written_keys.rank_below(record.key) + 1] += 1;
         }
         for rank in 1..starts.len() {
             starts[rank] += starts[rank - 1];
@@ -130,13 +134,13 @@ impl ReplicaHistory {
             since: Time::ZERO,
             version: Version::absent(0),
         };
-        let mut versions = vec![placeholder; starts[written.count()] as usize];
+        let mut versions = vec![placeholder; starts[written_keys.count()] as usize];
         let mut next_free = starts.clone();
-        for step in applied_here {
-            let position = &mut next_free[written.rank_below(step.key)];
+        for record in records {
+            let position = &mut next_free[written_keys.rank_below(record.key)];
             versions[*position as usize] = HeldVersion {
-                since: step.at,
-                version: step.held,
+                since: record.at,
+                version: record.held,
             };
             *position += 1;
         }
@@ -146,7 +150,7 @@ impl ReplicaHistory {
 
     /// The versions of the written key with this rank.
     #[inline]
-    fn versions_of(&self, rank: usize) -> &[HeldVersion] {
+    fn versions_for_rank(&self, rank: usize) -> &[HeldVersion] {
         let start = self.starts[rank] as usize;
         let end = self.starts[rank + 1] as usize;
         &self.versions[start..end]

@@ -5,7 +5,7 @@ use edgelag_base::{KeyId, ReplicaIx};
 /// The home replicas of a key: consecutive replicas on a ring. For example, 3 homes from position 3
 /// on a ring of 5 are the replicas 3, 4 and 0.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Homes {
+pub(super) struct HomeReplicas {
     /// The position of the first home replica on the ring.
     first: u16,
     count: u16,
@@ -13,10 +13,10 @@ pub(super) struct Homes {
     ring_size: u16,
 }
 
-impl Homes {
+impl HomeReplicas {
     /// The first `count` replicas, for all keys.
-    pub(super) const fn first(count: u16) -> Homes {
-        Homes {
+    pub(super) const fn first(count: u16) -> HomeReplicas {
+        HomeReplicas {
             first: 0,
             count,
             ring_size: count,
@@ -25,8 +25,8 @@ impl Homes {
 
     /// `count` of the replicas on a ring. Successive keys begin at successive replicas, so each
     /// replica has an equal share.
-    pub(super) const fn on_ring(key: KeyId, count: u16, ring_size: u16) -> Homes {
-        Homes {
+    pub(super) const fn on_ring(key: KeyId, count: u16, ring_size: u16) -> HomeReplicas {
+        HomeReplicas {
             first: (key.0 % ring_size as u32) as u16,
             count,
             ring_size,
@@ -42,13 +42,13 @@ impl Homes {
     #[inline]
     pub(super) const fn contains(self, replica: ReplicaIx) -> bool {
         let ReplicaIx(position) = replica;
-        let steps_from_first = if position >= self.first {
+        let offset = if position >= self.first {
             position - self.first
         } else {
             position + self.ring_size - self.first
         };
 
-        position < self.ring_size && steps_from_first < self.count
+        position < self.ring_size && offset < self.count
     }
 
     /// The home replicas in ascending order. The order matters: if responses arrive at the same

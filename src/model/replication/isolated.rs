@@ -7,7 +7,7 @@ use edgelag_base::{Duration, ReplicaIx, Time};
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicaRoundTrip {
     /// From the coordinator to the replica.
-    pub out: Duration,
+    pub outbound: Duration,
     /// Both ways together.
     pub total: Duration,
 }
@@ -16,7 +16,7 @@ impl ReplicaRoundTrip {
     /// The same round trip, if the message leaves `delay` later.
     pub(super) fn delayed_by(self, delay: Duration) -> ReplicaRoundTrip {
         ReplicaRoundTrip {
-            out: delay + self.out,
+            outbound: delay + self.outbound,
             total: delay + self.total,
         }
     }
@@ -27,11 +27,11 @@ impl ReplicaRoundTrip {
 #[derive(Debug)]
 pub struct IsolatedWrite {
     /// When each replica has applied the write.
-    pub applied: Vec<Time>,
+    pub applied_at: Vec<Time>,
     /// When the write commits.
-    pub committed: Time,
+    pub committed_at: Time,
     /// When the acknowledgments reach the coordinator, in no particular order.
-    acknowledged: Vec<Time>,
+    ack_times: Vec<Time>,
 }
 
 impl IsolatedWrite {
@@ -40,45 +40,45 @@ impl IsolatedWrite {
         let replica_count = usize::from(replica_count);
 
         IsolatedWrite {
-            applied: vec![Time::NEVER; replica_count],
-            committed: Time::NEVER,
-            acknowledged: Vec::with_capacity(replica_count),
+            applied_at: vec![Time::NEVER; replica_count],
+            committed_at: Time::NEVER,
+            ack_times: Vec::with_capacity(replica_count),
         }
     }
 
     /// Starts the next write. `applied` still holds the times of the previous write, so the policy
     /// must set the time of every replica.
-    pub(super) fn begin(&mut self) {
-        self.acknowledged.clear();
+    pub(super) fn start(&mut self) {
+        self.ack_times.clear();
     }
 
     /// Records that a replica receives and acknowledges the write.
     pub(super) fn store(&mut self, replica: ReplicaIx, round_trip: ReplicaRoundTrip) {
-        self.applied[replica] = Time::ZERO + round_trip.out;
-        self.acknowledged.push(Time::ZERO + round_trip.total);
+        self.applied_at[replica] = Time::ZERO + round_trip.outbound;
+        self.ack_times.push(Time::ZERO + round_trip.total);
     }
 
     /// Records that a replica applies the write `delay` later than it has stored it.
     pub(super) fn apply_later(&mut self, replica: ReplicaIx, delay: Duration) {
-        self.applied[replica] = self.applied[replica] + delay;
+        self.applied_at[replica] = self.applied_at[replica] + delay;
     }
 
     /// Commits the write at the `needed`-th acknowledgment; at its start if none is needed.
-    pub(super) fn commit(&mut self, needed: u16) {
-        let needed = usize::from(needed);
-        let times = &mut self.acknowledged;
+    pub(super) fn commit(&mut self, quorum: u16) {
+        let quorum = usize::from(quorum);
+        let times = &mut self.ack_times;
 
         // Avoid sorting for the first and the last acknowledgment. Sorting random times is slow,
         // because the processor cannot predict its branches.
-        self.committed = if needed == 0 {
+        self.committed_at = if quorum == 0 {
             Time::ZERO
-        } else if needed == 1 {
+        } else if quorum == 1 {
             times.iter().copied().fold(Time::NEVER, Time::min)
-        } else if needed == times.len() {
+        } else if quorum == times.len() {
             times.iter().copied().fold(Time::ZERO, Time::max)
         } else {
             times.sort_unstable();
-            times[needed - 1]
+            times[quorum - 1]
         };
     }
 }

@@ -6,7 +6,7 @@ use super::placement::Placement;
 
 /// 2^32 divided by the golden ratio. Its multiples cover the range of `u32` evenly, even the first
 /// few (Fibonacci hashing: D. Knuth, The Art of Computer Programming, volume 3, section 6.4).
-const GOLDEN_STEP: u32 = 0x9E37_79B9;
+const FIBONACCI_MULTIPLIER: u32 = 0x9E37_79B9;
 
 /// Where the keys of a namespace are created.
 #[derive(Clone, Debug)]
@@ -25,7 +25,7 @@ pub(super) struct KeyHomes {
     /// Divide the range of `u32`, in ascending order; at least one.
     ranges: Vec<HomeRange>,
     /// A key times this step, modulo 2^32, is its position in the ranges.
-    step: u32,
+    multiplier: u32,
 }
 
 /// The positions whose keys one replica has.
@@ -46,7 +46,7 @@ impl KeyHomes {
             ranges.push(HomeRange { end, replica });
         };
 
-        let step = match origins {
+        let multiplier = match origins {
             KeyOrigins::Blocks(blocks) => {
                 for &(location, keys) in blocks {
                     add_range(location, u64::from(keys));
@@ -58,7 +58,7 @@ impl KeyHomes {
                 for &(location, rate) in rates.iter().filter(|(_, rate)| *rate > 0.0) {
                     add_range(location, (rate / total * f64::from(u32::MAX)) as u64);
                 }
-                GOLDEN_STEP
+                FIBONACCI_MULTIPLIER
             }
         };
 
@@ -67,29 +67,29 @@ impl KeyHomes {
             let replica = ReplicaIx(0);
             ranges.push(HomeRange { end: 1, replica });
         }
-        KeyHomes { ranges, step }
+        KeyHomes { ranges, multiplier }
     }
 
     /// The replica that has a key.
     #[inline]
-    pub(super) fn of(&self, key: KeyId) -> ReplicaIx {
-        let position = u64::from(key.0.wrapping_mul(self.step));
-        let index = self.ranges.partition_point(|range| range.end <= position);
+    pub(super) fn replica_for(&self, key: KeyId) -> ReplicaIx {
+        let hash = u64::from(key.0.wrapping_mul(self.multiplier));
+        let index = self.ranges.partition_point(|range| range.end <= hash);
 
         // Rounding can leave a few positions after the last range.
         self.ranges[index.min(self.ranges.len() - 1)].replica
     }
 
     /// The share of the keys that each replica has, 0 to 1.
-    pub(super) fn shares(&self, replica_count: u16) -> Vec<f64> {
+    pub(super) fn key_fractions(&self, replica_count: u16) -> Vec<f64> {
         let total = self.ranges[self.ranges.len() - 1].end as f64;
 
-        let mut shares = vec![0.0; usize::from(replica_count)];
+        let mut fractions = vec![0.0; usize::from(replica_count)];
         let mut start = 0;
         for range in &self.ranges {
-            shares[range.replica] += (range.end - start) as f64 / total;
+            fractions[range.replica] += (range.end - start) as f64 / total;
             start = range.end;
         }
-        shares
+        fractions
     }
 }

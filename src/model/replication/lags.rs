@@ -12,11 +12,11 @@ use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, ReplicaIx};
 
 use super::config::{ConfigError, FindLocation, replicas_named};
-use super::exchange::Exchange;
 use super::placement::Placement;
+use super::replica_op::ReplicaOp;
 
 /// Says which value of a random lag counts as its longest.
-pub(super) type LongestOf<'a> = &'a dyn Fn(&Dist<Duration>) -> Duration;
+pub(super) type UpperBoundFn<'a> = &'a dyn Fn(&Dist<Duration>) -> Duration;
 
 /// Lag settings for one replica. They override the policy's settings.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -51,12 +51,12 @@ pub enum LagStep {
 pub struct ReplicaLags {
     /// Replicas share a distribution unless they have their own.
     distributions: Vec<Dist<Duration>>,
-    replicas: Vec<LagsOfReplica>,
+    replicas: Vec<LagIndices>,
 }
 
 /// Positions in [`ReplicaLags::distributions`]; `None` for a step without delay.
 #[derive(Clone, Copy, Debug)]
-struct LagsOfReplica {
+struct LagIndices {
     receive: Option<usize>,
     replay: Option<usize>,
 }
@@ -72,14 +72,14 @@ impl ReplicaLags {
             distributions: Vec::new(),
             replicas: Vec::new(),
         };
-        let common = LagsOfReplica {
+        let defaults = LagIndices {
             receive: parameters.lag.and_then(|lag| lags.add(lag)),
             replay: parameters.replay_lag.and_then(|lag| lags.add(lag)),
         };
-        lags.replicas = vec![common; placement.at.len()];
+        lags.replicas = vec![defaults; placement.at.len()];
 
         let mut names = BTreeMap::new();
-        for (name, own) in parameters.per_replica {
+        for (name, overrides) in parameters.per_replica {
             let error = |problem| ConfigError::for_entry("per_replica", name, problem);
             let replicas = replicas_named(name, placement, find_location);
             if replicas.is_empty() {
@@ -87,7 +87,7 @@ impl ReplicaLags {
                     "`{name}` is not one of the namespace's replicas"
                 )));
             }
-            if own.lag.is_none() && own.replay_lag.is_none() {
+            if overrides.lag.is_none() && overrides.replay_lag.is_none() {
                 return Err(error(format!(
                     "nothing is set for `{name}`; set its `lag`, or remove it"
                 )));
@@ -100,10 +100,10 @@ impl ReplicaLags {
                     )));
                 }
 
-                if let Some(lag) = &own.lag {
+                if let Some(lag) = &overrides.lag {
                     lags.replicas[replica].receive = lags.add(lag);
                 }
-                if let Some(lag) = &own.replay_lag {
+                if let Some(lag) = &overrides.replay_lag {
                     lags.replicas[replica].replay = lags.add(lag);
                 }
             }
@@ -127,7 +127,7 @@ impl ReplicaLags {
 
     /// The position of a replica's lag in [`ReplicaLags::distributions`]; `None` if it has none.
     #[inline]
-    pub fn position(&self, step: LagStep, replica: ReplicaIx) -> Option<usize> {
+    pub fn distribution_index(&self, step: LagStep, replica: ReplicaIx) -> Option<usize> {
         match step {
             LagStep::Receive => self.replicas[replica].receive,
             LagStep::Replay => self.replicas[replica].replay,
@@ -146,8 +146,8 @@ impl ReplicaLags {
     }
 
     /// Draws the lag of a write that waits for no other write.
-    pub(super) fn draw(&self, step: LagStep, write: &Exchange, follower: ReplicaIx) -> Duration {
-        let Some(position) = self.position(step, follower) else {
+    pub(super) fn draw(&self, step: LagStep, write: &ReplicaOp, follower: ReplicaIx) -> Duration {
+        let Some(index) = self.distribution_index(step, follower) else {
             return Duration::ZERO;
         };
 
@@ -155,17 +155,17 @@ impl ReplicaLags {
             LagStep::Receive => "lag",
             LagStep::Replay => "replay lag",
         });
-        self.distributions[position].first_of(stream.substream(u64::from(follower.0)))
+        self.distributions[index].sample_once(stream.substream(u64::from(follower.0)))
     }
 
     /// The longest time that any follower can lag; [`Duration::MAX`] if there is none.
-    pub(super) fn longest(&self, longest: LongestOf) -> Duration {
-        let most = |position: Option<usize>| {
-            position.map_or(Duration::ZERO, |it| longest(&self.distributions[it]))
+    pub(super) fn longest(&self, longest: UpperBoundFn) -> Duration {
+        let bound_at = |index: Option<usize>| {
+            index.map_or(Duration::ZERO, |i| longest(&self.distributions[i]))
         };
         self.replicas
             .iter()
-            .map(|lags| most(lags.receive) + most(lags.replay))
+            .map(|lags| bound_at(lags.receive) + bound_at(lags.replay))
             .max()
             .unwrap_or_default()
     }
@@ -178,12 +178,12 @@ impl ReplicaLags {
             .iter()
             .map(|lag| lag.clamped_mean(max))
             .collect();
-        let mean = |position: Option<usize>| position.map_or(0.0, |position| means[position]);
+        let mean = |index: Option<usize>| index.map_or(0.0, |index| means[index]);
 
-        let mut longest: f64 = 0.0;
+        let mut max_mean: f64 = 0.0;
         for lags in &self.replicas {
-            longest = longest.max(mean(lags.receive) + mean(lags.replay));
+            max_mean = max_mean.max(mean(lags.receive) + mean(lags.replay));
         }
-        Duration::from_nanos_f64(2.0 * longest)
+        Duration::from_nanos_f64(2.0 * max_mean)
     }
 }

@@ -10,15 +10,15 @@ use edgelag_base::{InitialVersions, KeyId, ReplicaIx, Time, Version};
 
 /// A position in the log, like an LSN, a GTID or a bookmark: the number of entries up to it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Position(u32);
+pub struct LogPosition(u32);
 
-impl Position {
+impl LogPosition {
     /// Before the first write. Every replica has reached it.
-    pub const START: Position = Position(0);
+    pub const START: LogPosition = LogPosition(0);
 
     /// The position this many entries earlier, or the start.
-    pub(super) const fn earlier_by(self, entries: u32) -> Position {
-        Position(self.0.saturating_sub(entries))
+    pub(super) const fn earlier_by(self, entries: u32) -> LogPosition {
+        LogPosition(self.0.saturating_sub(entries))
     }
 }
 
@@ -26,15 +26,15 @@ impl Position {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LogTarget {
     /// It must have applied all entries up to here.
-    pub position: Position,
+    pub position: LogPosition,
     /// It must have had contact with the leader after this time. Otherwise it cannot know whether
     /// it lacks anything.
     pub(crate) contact_after: Time,
 }
 
-impl From<Position> for LogTarget {
+impl From<LogPosition> for LogTarget {
     /// A target that needs no contact with the leader.
-    fn from(position: Position) -> LogTarget {
+    fn from(position: LogPosition) -> LogTarget {
         LogTarget {
             position,
             contact_after: Time::MIN,
@@ -56,9 +56,9 @@ struct Entry {
 /// How far one replica has followed the log.
 #[derive(Clone, Copy, Debug)]
 struct Progress {
-    position: Position,
+    position: LogPosition,
     /// Since when it has not heard from the leader; [`Time::NEVER`] while it does.
-    silent_since: Time,
+    disconnected_at: Time,
 }
 
 /// The writes in the order in which the leader has applied them, and the progress of each replica.
@@ -69,47 +69,47 @@ pub struct Log {
     initial: InitialVersions,
     entries: Vec<Entry>,
     /// For each written key, the positions of its entries that were not dropped.
-    by_key: FxHashMap<KeyId, Vec<Position>>,
+    by_key: FxHashMap<KeyId, Vec<LogPosition>>,
     progress: Vec<Progress>,
 }
 
 /// Questions.
 impl Log {
     /// The longest prefix of the log that a replica has applied.
-    pub fn position(&self, replica: ReplicaIx) -> Position {
+    pub fn position(&self, replica: ReplicaIx) -> LogPosition {
         self.progress[replica].position
     }
 
     /// Whether a replica hears from the leader now.
     pub fn has_contact(&self, replica: ReplicaIx) -> bool {
-        self.progress[replica].silent_since == Time::NEVER
+        self.progress[replica].disconnected_at == Time::NEVER
     }
 
     /// Whether a replica has followed the log as far as `target` demands.
     pub fn has_reached(&self, replica: ReplicaIx, target: LogTarget) -> bool {
         let progress = self.progress[replica];
-        progress.position >= target.position && progress.silent_since > target.contact_after
+        progress.position >= target.position && progress.disconnected_at > target.contact_after
     }
 
     /// The position of the write that has created a version, expired or not. `None` if it has not
     /// changed the leader's data, or is lost.
-    pub fn position_of(&self, key: KeyId, version: Version) -> Option<Position> {
-        let positions = self.positions_of(key);
-        let number_at = |&position: &Position| self.entry(position).version.number();
+    pub fn find_position(&self, key: KeyId, version: Version) -> Option<LogPosition> {
+        let positions = self.positions_for(key);
+        let number_at = |&position: &LogPosition| self.entry(position).version.number();
 
-        let found = positions.binary_search_by_key(&version.number(), number_at);
-        Some(positions[found.ok()?])
+        let index = positions.binary_search_by_key(&version.number(), number_at);
+        Some(positions[index.ok()?])
     }
 
     /// When the leader applied the write that has created a version; `None` as for
-    /// [`Log::position_of`].
-    pub fn time_of(&self, key: KeyId, version: Version) -> Option<Time> {
-        Some(self.entry(self.position_of(key, version)?).at)
+    /// [`Log::find_position`].
+    pub fn applied_at(&self, key: KeyId, version: Version) -> Option<Time> {
+        Some(self.entry(self.find_position(key, version)?).at)
     }
 
     /// Where the log ended at a time.
-    pub(super) fn end_at(&self, at: Time) -> Position {
-        Position(self.entries.partition_point(|entry| entry.at <= at) as u32)
+    pub(super) fn end_at(&self, at: Time) -> LogPosition {
+        LogPosition(self.entries.partition_point(|entry| entry.at <= at) as u32)
     }
 
     /// What a replica needs to know the state of a past time.
@@ -121,26 +121,26 @@ impl Log {
     }
 
     /// The version of a key after all entries up to a position.
-    pub(super) fn version_at(&self, key: KeyId, position: Position) -> Version {
-        let positions = self.positions_of(key);
+    pub(super) fn version_at(&self, key: KeyId, position: LogPosition) -> Version {
+        let positions = self.positions_for(key);
         let written = positions.partition_point(|&written| written <= position);
 
         match positions[..written].last() {
             Some(&last) => self.entry(last).version,
-            None => self.initial.of(key),
+            None => self.initial.get(key),
         }
     }
 
-    fn end(&self) -> Position {
-        Position(self.entries.len() as u32)
+    fn end(&self) -> LogPosition {
+        LogPosition(self.entries.len() as u32)
     }
 
     /// The entry that ends at a position after the start.
-    fn entry(&self, position: Position) -> &Entry {
+    fn entry(&self, position: LogPosition) -> &Entry {
         &self.entries[position.0 as usize - 1]
     }
 
-    fn positions_of(&self, key: KeyId) -> &[Position] {
+    fn positions_for(&self, key: KeyId) -> &[LogPosition] {
         self.by_key.get(&key).map_or(&[], Vec::as_slice)
     }
 }
@@ -149,10 +149,10 @@ impl Log {
 /// replaces it.
 impl Log {
     /// An empty log, which all `count` replicas follow.
-    pub(super) fn new(leader: ReplicaIx, count: usize, initial: InitialVersions) -> Log {
+    pub(super) fn new(leader: ReplicaIx, replica_count: usize, initial: InitialVersions) -> Log {
         let progress = Progress {
-            position: Position::START,
-            silent_since: Time::NEVER,
+            position: LogPosition::START,
+            disconnected_at: Time::NEVER,
         };
 
         Log {
@@ -160,13 +160,13 @@ impl Log {
             initial,
             entries: Vec::new(),
             by_key: FxHashMap::default(),
-            progress: vec![progress; count],
+            progress: vec![progress; replica_count],
         }
     }
 
     /// Records whether a replica hears from the leader from `now` on.
     pub(super) fn set_contact(&mut self, replica: ReplicaIx, has_contact: bool, now: Time) {
-        let since = &mut self.progress[replica].silent_since;
+        let since = &mut self.progress[replica].disconnected_at;
         *since = if has_contact {
             Time::NEVER
         } else {
@@ -192,14 +192,14 @@ impl Log {
 
     /// Appends a write that reaches the leader after a newer one. It changes no data, but it counts
     /// toward the number of writes by which a follower is behind.
-    pub(super) fn record_overtaken(
+    pub(super) fn record_superseded(
         &mut self,
         replica: ReplicaIx,
         key: KeyId,
         version: Version,
         at: Time,
     ) {
-        if self.can_append(replica) && self.position_of(key, version).is_none() {
+        if self.can_append(replica) && self.find_position(key, version).is_none() {
             self.entries.push(Entry {
                 at,
                 key,
@@ -216,7 +216,7 @@ impl Log {
 
     /// Moves a replica forward, up to the first entry that it lacks.
     pub(super) fn advance(&mut self, replica: ReplicaIx, holds: impl Fn(KeyId, Version) -> bool) {
-        let Position(applied) = &mut self.progress[replica].position;
+        let LogPosition(applied) = &mut self.progress[replica].position;
 
         while let Some(next) = self.entries.get(*applied as usize)
             && (next.is_dropped || holds(next.key, next.version))
@@ -226,23 +226,24 @@ impl Log {
     }
 
     /// Moves a replica back to before the first entry of a key that it no longer holds.
-    pub(super) fn set_back(
+    pub(super) fn rewind(
         &mut self,
         replica: ReplicaIx,
         key: KeyId,
         holds: impl Fn(KeyId, Version) -> bool,
     ) {
-        let positions = self.positions_of(key);
-        let held = positions.partition_point(|&position| holds(key, self.entry(position).version));
+        let positions = self.positions_for(key);
+        let held_count =
+            positions.partition_point(|&position| holds(key, self.entry(position).version));
 
-        if let Some(&lacked) = positions.get(held) {
+        if let Some(&first_missing) = positions.get(held_count) {
             let position = &mut self.progress[replica].position;
-            *position = lacked.earlier_by(1).min(*position);
+            *position = first_missing.earlier_by(1).min(*position);
         }
     }
 
     /// Lets a replica continue the log, and drops the entries that it lacks.
-    pub(super) fn continue_at(
+    pub(super) fn fail_over_to(
         &mut self,
         leader: ReplicaIx,
         holds: impl Fn(KeyId, Version) -> bool,
@@ -258,8 +259,8 @@ impl Log {
 
             entry.is_dropped = true;
             let positions = self.by_key.entry(entry.key).or_default();
-            if let Ok(found) = positions.binary_search(&Position(index + 1)) {
-                positions.remove(found);
+            if let Ok(slot) = positions.binary_search(&LogPosition(index + 1)) {
+                positions.remove(slot);
             }
         }
     }

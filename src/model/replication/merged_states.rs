@@ -109,11 +109,11 @@ impl<'a> StateView<'a> {
 
     /// The number of siblings, including deletes and the initial value.
     pub(super) fn siblings(self) -> u32 {
-        let written: u32 = zip(self.included(), self.replaced())
+        let write_count: u32 = zip(self.included(), self.replaced())
             .map(|(included, replaced)| included - replaced)
             .sum();
 
-        written + u32::from(self.has_initial)
+        write_count + u32::from(self.has_initial)
     }
 
     /// Whether a read finds nothing, because all siblings are deletes.
@@ -140,9 +140,9 @@ impl OwnedState {
     }
 
     /// Marks the initial value and all writes that `seen` includes as replaced.
-    fn mark_replaced(&mut self, seen: StateView) {
+    fn mark_replaced(&mut self, context: StateView) {
         let [_, replaced, _] = self.rows_mut();
-        for (replaced, &included) in zip(replaced, seen.included()) {
+        for (replaced, &included) in zip(replaced, context.included()) {
             *replaced = included.max(*replaced);
         }
 
@@ -232,8 +232,8 @@ impl StateTable {
         }
 
         let joined = self.state(a).join(self.state(b));
-        if let Some(known) = self.known_join(key, joined.view()) {
-            return known;
+        if let Some(existing) = self.known_join(key, joined.view()) {
+            return existing;
         }
 
         let version = self.add(joined.view());
@@ -250,20 +250,20 @@ impl StateTable {
         replica: ReplicaIx,
         write: MergingWrite,
     ) -> Version {
-        let at_replica = self.state(held);
+        let local_state = self.state(held);
 
         let mut merged = match write.replaces {
-            ReplacedWrites::Nothing => at_replica.to_owned_state(),
+            ReplacedWrites::Nothing => local_state.to_owned_state(),
             ReplacedWrites::Held => {
-                let mut merged = at_replica.to_owned_state();
-                merged.mark_replaced(at_replica);
+                let mut merged = local_state.to_owned_state();
+                merged.mark_replaced(local_state);
                 merged
             }
             ReplacedWrites::Read(read) => {
                 // The client may have read writes that this replica has not received yet.
-                let seen = self.state(read);
-                let mut merged = at_replica.join(seen);
-                merged.mark_replaced(seen);
+                let context = self.state(read);
+                let mut merged = local_state.join(context);
+                merged.mark_replaced(context);
                 merged
             }
         };
@@ -410,7 +410,7 @@ mod tests {
     /// number of siblings, and contain a value in the same cases. (A delete replaces the writes it
     /// knows, so it has siblings only if other writes do not know it.)
     #[test]
-    fn states_agree_with_sets_of_writes() {
+    fn states_match_reference_model() {
         for seed in 0..40 {
             let (table, seen) = random_states(seed);
 
@@ -430,7 +430,7 @@ mod tests {
     /// Joins are commutative, associative and idempotent, and yield the least state above both: the
     /// laws of a semilattice.
     #[test]
-    fn joins_form_a_semilattice() {
+    fn joins_form_semilattice() {
         for seed in 0..40 {
             let (mut table, seen) = random_states(seed);
             let mut rng = RngStream::for_trial(4, 1).substream(seed).rng();
@@ -467,7 +467,7 @@ mod tests {
     /// The initial value counts as a version. A put without context leaves it as a sibling; a put
     /// that has read it replaces it.
     #[test]
-    fn only_writes_that_have_read_the_initial_value_replace_it() {
+    fn replacing_initial_value_requires_causal_context() {
         let mut table = StateTable::new(2);
         let initial = Version::present(0);
         assert_eq!(table.state(initial).siblings(), 1);

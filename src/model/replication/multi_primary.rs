@@ -10,17 +10,17 @@ use serde::Deserialize;
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx};
 
+use super::capabilities::{Capabilities, Propagation, Recovery, ReplicationScope, Writer};
 use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
-use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::{FanOut, Propagator};
 use super::lags::{LagParameters, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::ReadPlan;
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
-use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// Multi-primary replication: every replica accepts writes.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -73,7 +73,7 @@ impl MultiPrimary {
     }
 
     /// Lets a replica apply a write, at once or after its replay lag.
-    fn store(&self, replica: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+    fn store(&self, replica: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         if self.lags().delays_replay(replica) {
             context.await_replay(replica);
         } else {
@@ -83,12 +83,12 @@ impl MultiPrimary {
 }
 
 impl Protocol for MultiPrimary {
-    fn traits(&self) -> Traits {
+    fn capabilities(&self) -> Capabilities {
         // A write is merged into the applied value, which must include all earlier writes.
         let merges = !self.lags().delays_any_replay();
 
-        Traits {
-            copies: Copies::Everywhere,
+        Capabilities {
+            copies: ReplicationScope::Everywhere,
             writer: Writer::AnyReplica { merges },
             propagation: Propagation::Followers(self.propagator.clone()),
             recovery: Recovery::CatchUp,
@@ -100,7 +100,7 @@ impl Protocol for MultiPrimary {
     #[inline]
     fn destinations(
         &self,
-        _: ExchangeKind,
+        _: ReplicaOpKind,
         _: KeyId,
         from: LocationIx,
         placement: &Placement,
@@ -108,7 +108,7 @@ impl Protocol for MultiPrimary {
         Destination::nearest_replicas(from, placement)
     }
 
-    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn begin(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         let replica = write.serving_replica();
 
         self.store(replica, write, context);
@@ -120,7 +120,7 @@ impl Protocol for MultiPrimary {
         &self,
         at: Participant,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         let Participant::Replica(replica) = at else {
@@ -129,8 +129,8 @@ impl Protocol for MultiPrimary {
 
         // The write has already committed, so nobody waits for an acknowledgment.
         match message {
-            Message::Store => self.store(replica, exchange, context),
-            Message::Timer(Timer::Replayed) => context.apply(replica, exchange),
+            Message::Store => self.store(replica, replica_op, context),
+            Message::Timer(Timer::Replayed) => context.apply(replica, replica_op),
             _ => {}
         }
     }

@@ -5,7 +5,7 @@ use rand::RngExt;
 use edgelag_base::{LocationIx, ReplicaIx, RngStream, Time};
 
 /// The label, below the stream of a request, of its choices among equally near replicas.
-const TIES: u64 = 0x71E5;
+const TIE_BREAK_LABEL: u64 = 0x71E5;
 
 /// Locations of a namespace's replicas, and the order in which each location prefers them.
 #[derive(Clone, Debug)]
@@ -39,19 +39,19 @@ impl Placement {
     pub fn new(
         at: Vec<LocationIx>,
         nearest: Vec<Vec<ReplicaIx>>,
-        are_equally_near: impl Fn(LocationIx, LocationIx, LocationIx) -> bool,
+        are_equidistant: impl Fn(LocationIx, LocationIx, LocationIx) -> bool,
     ) -> Placement {
         let mut ranks = vec![vec![0; at.len()]; nearest.len()];
         let mut has_ties = false;
 
         for (position, order) in nearest.iter().enumerate() {
             let from = LocationIx::from_position(position);
-            let mut nearer = 0;
-            for group in order.chunk_by(|&a, &b| are_equally_near(from, at[a], at[b])) {
+            let mut rank = 0;
+            for group in order.chunk_by(|&a, &b| are_equidistant(from, at[a], at[b])) {
                 for &replica in group {
-                    ranks[from][replica] = nearer;
+                    ranks[from][replica] = rank;
                 }
-                nearer += group.len() as u16;
+                rank += group.len() as u16;
                 has_ties |= group.len() > 1;
             }
         }
@@ -103,13 +103,13 @@ impl Placement {
     /// The leader that a location turns to; `None` while the initial leader leads, or nobody does.
     #[inline]
     pub fn leader_for(&self, location: LocationIx) -> Option<ReplicaIx> {
-        let believed = self.believed_leaders.get(location.index());
-        believed.copied().or(self.leader)
+        let believed_leader = self.believed_leaders.get(location.index());
+        believed_leader.copied().or(self.leader)
     }
 
     /// Whether the leader at a location counts on a replica: that follows the same leader, and is
     /// not known to be down.
-    pub fn counts_on(&self, location: LocationIx, replica: ReplicaIx) -> bool {
+    pub fn is_active_follower(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         self.leader_for(self.at[replica]) == self.leader_for(location)
             && !self.is_known_down(location, replica)
     }
@@ -129,7 +129,7 @@ impl Placement {
     }
 
     /// The location of a replica, even if the replica is one of several nodes there.
-    pub fn location_of(&self, replica: ReplicaIx) -> LocationIx {
+    pub fn enclosing_location(&self, replica: ReplicaIx) -> LocationIx {
         self.locations[replica]
     }
 
@@ -165,8 +165,8 @@ impl Placement {
             return &order[..1];
         }
 
-        let best = self.rank(location, order[0]);
-        &order[..order.partition_point(|&replica| self.rank(location, replica) == best)]
+        let best_rank = self.rank(location, order[0]);
+        &order[..order.partition_point(|&replica| self.rank(location, replica) == best_rank)]
     }
 
     /// The replicas that a location does not avoid, nearest first; there may be none.
@@ -178,8 +178,8 @@ impl Placement {
     /// The one of [`Placement::equally_near`] that the request with this stream uses.
     #[inline]
     pub(super) fn nearest_to(&self, location: LocationIx, rng_stream: RngStream) -> ReplicaIx {
-        let near = self.equally_near(location);
-        near[draw_position(near.len(), rng_stream)]
+        let candidates = self.equally_near(location);
+        candidates[break_tie(candidates.len(), rng_stream)]
     }
 
     /// The eligible replicas, nearest first, for the request with this stream. Equally near ones
@@ -198,9 +198,12 @@ impl Placement {
         self.nearest[location]
             .chunk_by(are_tied)
             .flat_map(move |group| {
-                let eligible = group.iter().copied().filter(move |&one| is_eligible(one));
-                let first = draw_position(eligible.clone().count(), rng_stream);
-                eligible.clone().skip(first).chain(eligible.take(first))
+                let eligible = group
+                    .iter()
+                    .copied()
+                    .filter(move |&replica| is_eligible(replica));
+                let offset = break_tie(eligible.clone().count(), rng_stream);
+                eligible.clone().skip(offset).chain(eligible.take(offset))
             })
     }
 
@@ -221,13 +224,13 @@ impl Placement {
 
 /// Draws one of `count` equally near replicas. Most often there is only one, and nothing is drawn.
 #[inline]
-fn draw_position(count: usize, rng_stream: RngStream) -> usize {
+fn break_tie(count: usize, rng_stream: RngStream) -> usize {
     if count <= 1 {
         return 0;
     }
     usize::from(
         rng_stream
-            .substream(TIES)
+            .substream(TIE_BREAK_LABEL)
             .rng()
             .random_range(0..count as u16),
     )

@@ -8,12 +8,12 @@ use serde::{Deserialize, Deserializer};
 
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx};
 
+use super::capabilities::Capabilities;
 use super::config::ConfigError;
 use super::consensus::{Consensus, ConsensusSpec};
 use super::context::PolicyContext;
-use super::custom::{Custom, CustomPolicies, CustomSpec};
+use super::custom::{CustomPolicies, CustomProtocol, CustomSpec};
 use super::effect::{Message, Participant};
-use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::WriteRates;
 use super::gossip::{Gossip, GossipSpec};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
@@ -24,10 +24,10 @@ use super::primary_backup::{PrimaryBackup, PrimaryBackupSpec};
 use super::protocol::Protocol;
 use super::quorum::{Coordinator, Quorum, QuorumSpec};
 use super::read_plan::ReadPlan;
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::{Destination, Requester};
-use super::single::{Single, SingleSpec};
+use super::single::{SingleCopy, SingleSpec};
 use super::stores::{Stores, StoresSpec};
-use super::traits::Traits;
 
 /// Replication policy of a namespace. The name alone, as in `replication = "quorum"`, selects a
 /// policy with all its defaults.
@@ -78,7 +78,9 @@ where
 }
 
 fn add_bare_names(schema: &mut Schema) {
-    let choices = schema.get_mut("oneOf").and_then(|it| it.as_array_mut());
+    let choices = schema
+        .get_mut("oneOf")
+        .and_then(|value| value.as_array_mut());
     let choices = choices.expect("an enum has choices");
     for name in BARE_NAMES {
         let description = format!("`{name}` with all its defaults.");
@@ -130,11 +132,11 @@ impl ReplicationSpec {
             }
             Self::Gossip(spec) => Gossip::new(spec, placement).map(PolicyKind::Gossip),
             Self::Single(spec) => {
-                Single::new(spec, placement, names.key_origins).map(PolicyKind::Single)
+                SingleCopy::new(spec, placement, names.key_origins).map(PolicyKind::Single)
             }
             Self::Stores(spec) => Stores::new(spec, placement).map(PolicyKind::Stores),
             Self::Custom(spec) => {
-                Custom::new(spec, placement, names.policies).map(PolicyKind::Custom)
+                CustomProtocol::new(spec, placement, names.policies).map(PolicyKind::Custom)
             }
         }?;
 
@@ -163,7 +165,7 @@ impl ReplicationSpec {
 #[derive(Clone, Debug)]
 pub struct Policy {
     kind: PolicyKind,
-    pub(super) traits: Traits,
+    pub(super) capabilities: Capabilities,
 }
 
 /// Which policy a [`Policy`] is, with its parameters.
@@ -180,11 +182,11 @@ pub enum PolicyKind {
     /// From [`ReplicationSpec::Gossip`].
     Gossip(Gossip),
     /// From [`ReplicationSpec::Single`].
-    Single(Single),
+    Single(SingleCopy),
     /// From [`ReplicationSpec::Stores`].
     Stores(Stores),
     /// From [`ReplicationSpec::Custom`].
-    Custom(Custom),
+    Custom(CustomProtocol),
 }
 
 /// Evaluates `$call` with `$protocol` bound to the [`Protocol`] inside a [`PolicyKind`]. Unlike a
@@ -206,8 +208,8 @@ macro_rules! dispatch {
 
 impl Policy {
     fn new(kind: PolicyKind) -> Policy {
-        let traits = dispatch!(&kind, protocol => protocol.traits());
-        Policy { kind, traits }
+        let capabilities = dispatch!(&kind, protocol => protocol.capabilities());
+        Policy { kind, capabilities }
     }
 
     /// Which policy this is. Use it for labels and policy-specific formulas; everything else should
@@ -220,7 +222,7 @@ impl Policy {
     #[inline]
     pub(super) fn destination(
         &self,
-        kind: ExchangeKind,
+        kind: ReplicaOpKind,
         key: KeyId,
         requester: Requester,
         placement: &Placement,
@@ -235,7 +237,7 @@ impl Policy {
     #[inline]
     pub(super) fn for_each_destination(
         &self,
-        kind: ExchangeKind,
+        kind: ReplicaOpKind,
         key: KeyId,
         from: LocationIx,
         placement: &Placement,
@@ -247,16 +249,16 @@ impl Policy {
     }
 
     /// Starts an exchange at its coordinator.
-    pub fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        match (exchange.kind, &self.traits.reads) {
-            (ExchangeKind::Read, ReadPlan::Local) => {
-                context.reply_stored(exchange.serving_replica(), exchange.key);
+    pub fn begin(&self, replica_op: &mut ReplicaOp, context: &mut PolicyContext) {
+        match (replica_op.kind, &self.capabilities.reads) {
+            (ReplicaOpKind::Read, ReadPlan::Local) => {
+                context.reply_stored(replica_op.serving_replica(), replica_op.key);
             }
-            (ExchangeKind::Read, ReadPlan::FirstOf(plan)) => {
-                plan.begin(exchange, context);
+            (ReplicaOpKind::Read, ReadPlan::FirstOf(plan)) => {
+                plan.start(replica_op, context);
             }
-            (ExchangeKind::Read, ReadPlan::Steps(_)) | (ExchangeKind::Write, _) => {
-                dispatch!(&self.kind, protocol => protocol.begin(exchange, context));
+            (ReplicaOpKind::Read, ReadPlan::Steps(_)) | (ReplicaOpKind::Write, _) => {
+                dispatch!(&self.kind, protocol => protocol.begin(replica_op, context));
             }
         }
     }
@@ -266,20 +268,20 @@ impl Policy {
         &self,
         at: Participant,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
-        match (exchange.kind, &self.traits.reads) {
+        match (replica_op.kind, &self.capabilities.reads) {
             // A local read sends nothing, so this is the end of a wait for its session token.
-            (ExchangeKind::Read, ReadPlan::Local) => {
+            (ReplicaOpKind::Read, ReadPlan::Local) => {
                 debug_assert_eq!(message, Message::CaughtUp);
-                self.begin(exchange, context);
+                self.begin(replica_op, context);
             }
-            (ExchangeKind::Read, ReadPlan::FirstOf(plan)) => {
-                plan.receive(at, message, exchange, context);
+            (ReplicaOpKind::Read, ReadPlan::FirstOf(plan)) => {
+                plan.receive(at, message, replica_op, context);
             }
-            (ExchangeKind::Read, ReadPlan::Steps(_)) | (ExchangeKind::Write, _) => {
-                dispatch!(&self.kind, protocol => protocol.receive(at, message, exchange, context));
+            (ReplicaOpKind::Read, ReadPlan::Steps(_)) | (ReplicaOpKind::Write, _) => {
+                dispatch!(&self.kind, protocol => protocol.receive(at, message, replica_op, context));
             }
         }
     }
@@ -308,15 +310,15 @@ impl Policy {
     /// available. Cassandra (`UnavailableException`) and Kafka (`NotEnoughReplicasException`) then
     /// store nothing. Other policies wait for the replicas to return, as PostgreSQL and etcd do.
     #[inline]
-    pub fn rejects(&self, exchange: &Exchange, placement: &Placement) -> bool {
+    pub fn rejects(&self, replica_op: &ReplicaOp, placement: &Placement) -> bool {
         // No replica has been down yet.
         if placement.down_since.is_empty() {
             return false;
         }
 
         match &self.kind {
-            PolicyKind::Quorum(quorum) => quorum.lacks_replicas(exchange, placement),
-            PolicyKind::PrimaryBackup(policy) => policy.lacks_backups(exchange, placement),
+            PolicyKind::Quorum(quorum) => quorum.lacks_replicas(replica_op, placement),
+            PolicyKind::PrimaryBackup(policy) => policy.lacks_backups(replica_op, placement),
             PolicyKind::MultiPrimary(_)
             | PolicyKind::Consensus(_)
             | PolicyKind::Gossip(_)
@@ -348,7 +350,7 @@ impl Policy {
     /// The policy has no closed form for isolated writes; see [`Policy::is_isolable`].
     pub fn compute_isolated_write(
         &self,
-        exchange: &Exchange,
+        replica_op: &ReplicaOp,
         placement: &Placement,
         write: &mut IsolatedWrite,
         round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
@@ -358,10 +360,10 @@ impl Policy {
                 quorum.compute_isolated_write(placement, write, round_trip);
             }
             PolicyKind::PrimaryBackup(policy) => {
-                policy.compute_isolated_write(exchange, placement, write, round_trip);
+                policy.compute_isolated_write(replica_op, placement, write, round_trip);
             }
             PolicyKind::Stores(stores) => {
-                stores.compute_isolated_write(exchange, placement, write, round_trip);
+                stores.compute_isolated_write(replica_op, placement, write, round_trip);
             }
             PolicyKind::MultiPrimary(_)
             | PolicyKind::Consensus(_)

@@ -5,11 +5,11 @@ use rand::RngExt;
 use edgelag_base::{KeyId, ReplicaIx};
 
 use super::candidates::Candidates;
-use super::exchange::Exchange;
-use super::homes::Homes;
+use super::homes::HomeReplicas;
 use super::placement::Placement;
 use super::quorum::regions::Regions;
 use super::quorum::spec::{ReadsTo, majority};
+use super::replica_op::ReplicaOp;
 use super::replica_set::ReplicaSet;
 use super::requester::Target;
 use super::sampling::SelectionSampler;
@@ -30,7 +30,7 @@ pub(super) struct ReplicaPool {
 
 /// Which replicas of a pool a read asks.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Selection {
+pub(super) struct ReplicaChoice {
     pub(super) reads_to: ReadsTo,
     /// The number of responses that the read waits for, 1 or more.
     pub(super) needed: u16,
@@ -49,11 +49,11 @@ impl ReplicaPool {
 
     /// The home replicas of a key. In a sloppy quorum, all keys have the same home replicas.
     #[inline]
-    pub(super) fn homes(&self, key: KeyId, placement: &Placement) -> Homes {
+    pub(super) fn homes(&self, key: KeyId, placement: &Placement) -> HomeReplicas {
         if self.has_ring {
-            Homes::on_ring(key, self.n, placement.count())
+            HomeReplicas::on_ring(key, self.n, placement.count())
         } else {
-            Homes::first(self.n)
+            HomeReplicas::first(self.n)
         }
     }
 
@@ -70,10 +70,10 @@ impl ReplicaPool {
     pub(super) fn home_or_stand_in(
         &self,
         home: ReplicaIx,
-        exchange: &Exchange,
+        replica_op: &ReplicaOp,
         placement: &Placement,
     ) -> ReplicaIx {
-        if self.sloppy && placement.is_known_down(exchange.coordinator, home) {
+        if self.sloppy && placement.is_known_down(replica_op.coordinator, home) {
             self.stand_in(home, placement)
         } else {
             home
@@ -82,17 +82,17 @@ impl ReplicaPool {
 
     /// The region to which a read is confined; `None` without regions.
     #[inline]
-    fn region_of(&self, read: &Exchange, placement: &Placement) -> Option<ReplicaSet> {
+    fn read_region(&self, read: &ReplicaOp, placement: &Placement) -> Option<ReplicaSet> {
         let regions = self.regions.as_ref()?;
         (read.target != Target::Majority).then(|| regions.local_region(read, placement))
     }
 
     /// The number of responses that a read waits for.
     #[inline]
-    pub(super) fn needed(&self, selection: Selection, read: &Exchange) -> u16 {
+    pub(super) fn quorum_size(&self, selection: ReplicaChoice, read: &ReplicaOp) -> u16 {
         match read.target {
             Target::Majority => selection.needed.max(majority(self.n)),
-            Target::Usual | Target::Leader | Target::Fixed => selection.needed,
+            Target::Default | Target::Leader | Target::Pinned => selection.needed,
         }
     }
 
@@ -101,7 +101,7 @@ impl ReplicaPool {
     fn readable_replicas(
         &self,
         region: Option<ReplicaSet>,
-        read: &Exchange,
+        read: &ReplicaOp,
         placement: &Placement,
     ) -> impl Iterator<Item = ReplicaIx> + Clone {
         let homes = self.homes(read.key, placement);
@@ -122,36 +122,36 @@ impl ReplicaPool {
     pub(super) fn choose_random_homes(
         &self,
         needed: u16,
-        exchange: &Exchange,
+        replica_op: &ReplicaOp,
         placement: &Placement,
         mut choose: impl FnMut(ReplicaIx),
     ) {
-        let region = self.region_of(exchange, placement);
+        let region = self.read_region(replica_op, placement);
         let homes = self
-            .homes(exchange.key, placement)
+            .homes(replica_op.key, placement)
             .iter()
             .filter(|&home| region.is_none_or(|region| region.contains(home)));
-        let is_down = |home| placement.is_known_down(exchange.coordinator, home);
+        let is_down = |home| placement.is_known_down(replica_op.coordinator, home);
 
-        let down = homes.clone().filter(|&home| is_down(home)).count() as u16;
-        let up = homes.clone().count() as u16 - down;
-        let mut among_up = SelectionSampler {
-            needed: needed.min(up),
-            remaining: up,
+        let down_count = homes.clone().filter(|&home| is_down(home)).count() as u16;
+        let up_count = homes.clone().count() as u16 - down_count;
+        let mut up_sampler = SelectionSampler {
+            needed: needed.min(up_count),
+            remaining: up_count,
         };
-        let mut among_down = SelectionSampler {
-            needed: needed.saturating_sub(up),
-            remaining: down,
+        let mut down_sampler = SelectionSampler {
+            needed: needed.saturating_sub(up_count),
+            remaining: down_count,
         };
 
-        let mut rng = exchange.rng_stream.rng();
+        let mut rng = replica_op.rng_stream.rng();
         for home in homes {
             let sampler = if is_down(home) {
-                &mut among_down
+                &mut down_sampler
             } else {
-                &mut among_up
+                &mut up_sampler
             };
-            if sampler.chooses_next(&mut rng) {
+            if sampler.accept_next(&mut rng) {
                 choose(home);
             }
         }
@@ -161,27 +161,27 @@ impl ReplicaPool {
     #[inline]
     pub(super) fn select(
         &self,
-        selection: Selection,
-        read: &Exchange,
+        selection: ReplicaChoice,
+        read: &ReplicaOp,
         placement: &Placement,
-        ask: impl FnMut(ReplicaIx),
+        query: impl FnMut(ReplicaIx),
     ) {
-        let needed = self.needed(selection, read);
-        let region = self.region_of(read, placement);
+        let needed = self.quorum_size(selection, read);
+        let region = self.read_region(read, placement);
 
         match (selection.reads_to, region) {
             // If responses arrive at the same instant, the replica that was asked first wins.
             (ReadsTo::All, _) if placement.has_ties() => {
                 self.readable_replicas(region, read, placement)
-                    .for_each(ask);
+                    .for_each(query);
             }
-            (ReadsTo::All, Some(region)) => region.iter().for_each(ask),
-            (ReadsTo::All, None) => self.homes(read.key, placement).iter().for_each(ask),
+            (ReadsTo::All, Some(region)) => region.iter().for_each(query),
+            (ReadsTo::All, None) => self.homes(read.key, placement).iter().for_each(query),
             (ReadsTo::Nearest, _) => {
                 let readable = self.readable_replicas(region, read, placement);
-                readable.take(usize::from(needed)).for_each(ask);
+                readable.take(usize::from(needed)).for_each(query);
             }
-            (ReadsTo::Random, _) => self.choose_random_homes(needed, read, placement, ask),
+            (ReadsTo::Random, _) => self.choose_random_homes(needed, read, placement, query),
         }
     }
 
@@ -189,16 +189,16 @@ impl ReplicaPool {
     /// asked yet, or a random one with [`ReadsTo::Random`].
     pub(super) fn hedge_target(
         &self,
-        selection: Selection,
-        read: &Exchange,
+        selection: ReplicaChoice,
+        read: &ReplicaOp,
         placement: &Placement,
     ) -> Option<ReplicaIx> {
-        let mut asked = ReplicaSet::EMPTY;
-        self.select(selection, read, placement, |home| asked.insert(home));
+        let mut queried = ReplicaSet::EMPTY;
+        self.select(selection, read, placement, |home| queried.insert(home));
 
         let mut spares = self
-            .readable_replicas(self.region_of(read, placement), read, placement)
-            .filter(|&home| !asked.contains(home) && self.is_available(home, read, placement));
+            .readable_replicas(self.read_region(read, placement), read, placement)
+            .filter(|&home| !queried.contains(home) && self.is_available(home, read, placement));
         let count = spares.clone().count();
 
         let position = if selection.reads_to == ReadsTo::Random && count > 0 {
@@ -210,7 +210,7 @@ impl ReplicaPool {
     }
 
     /// Whether the coordinator believes that a home replica or its stand-in is up.
-    fn is_available(&self, home: ReplicaIx, read: &Exchange, placement: &Placement) -> bool {
+    fn is_available(&self, home: ReplicaIx, read: &ReplicaOp, placement: &Placement) -> bool {
         let replica = self.home_or_stand_in(home, read, placement);
         !placement.is_known_down(read.coordinator, replica)
     }
@@ -221,9 +221,9 @@ impl ReplicaPool {
     /// The candidates in each region to which the read may be confined.
     pub(super) fn candidates(
         &self,
-        selection: Selection,
+        selection: ReplicaChoice,
         hedges: bool,
-        read: &Exchange,
+        read: &ReplicaOp,
         placement: &Placement,
     ) -> Vec<Candidates> {
         let in_region = |region| self.candidates_in(region, selection, hedges, read, placement);
@@ -233,28 +233,28 @@ impl ReplicaPool {
 
         let nearest = placement.equally_near(read.coordinator).iter();
         nearest
-            .map(|&replica| in_region(Some(regions.region_of(replica))))
+            .map(|&replica| in_region(Some(regions.region_containing(replica))))
             .collect()
     }
 
     fn candidates_in(
         &self,
         region: Option<ReplicaSet>,
-        selection: Selection,
+        selection: ReplicaChoice,
         hedges: bool,
-        read: &Exchange,
+        read: &ReplicaOp,
         placement: &Placement,
     ) -> Candidates {
         let readable = self.readable_replicas(region, read, placement);
-        let reach = self.reach(selection, readable.clone(), read, placement);
+        let limits = self.rank_limits(selection, readable.clone(), read, placement);
         let rank = |home| selection.rank(home, read, placement);
 
-        let within_reach = readable
+        let eligible_count = readable
             .clone()
-            .filter(|&home| rank(home) <= reach.initial)
+            .filter(|&home| rank(home) <= limits.initial)
             .count() as u16;
-        let asked = match selection.reads_to {
-            ReadsTo::All => within_reach,
+        let query_count = match selection.reads_to {
+            ReadsTo::All => eligible_count,
             ReadsTo::Nearest | ReadsTo::Random => selection.needed,
         };
 
@@ -263,11 +263,11 @@ impl ReplicaPool {
         for home in readable {
             let rank = rank(home);
             let is_spare =
-                hedges && rank <= reach.hedged && self.is_available(home, read, placement);
+                hedges && rank <= limits.hedged && self.is_available(home, read, placement);
             let replica = self.home_or_stand_in(home, read, placement);
-            if rank < reach.initial || (rank == reach.initial && within_reach <= asked) {
+            if rank < limits.initial || (rank == limits.initial && eligible_count <= query_count) {
                 certain.push(replica);
-            } else if rank == reach.initial || is_spare {
+            } else if rank == limits.initial || is_spare {
                 possible.push(replica);
             }
         }
@@ -282,34 +282,34 @@ impl ReplicaPool {
         Candidates {
             certain,
             possible,
-            asked,
+            queried: query_count,
             needed: selection.needed,
         }
     }
 
     /// How far a read can get among the `readable` replicas, which are sorted nearest first.
-    fn reach(
+    fn rank_limits(
         &self,
-        selection: Selection,
+        selection: ReplicaChoice,
         readable: impl Iterator<Item = ReplicaIx> + Clone,
-        read: &Exchange,
+        read: &ReplicaOp,
         placement: &Placement,
-    ) -> Reach {
+    ) -> RankLimits {
         let needed = usize::from(selection.needed);
         let rank = |home| selection.rank(home, read, placement);
 
         match selection.reads_to {
             ReadsTo::All | ReadsTo::Random => {
-                let preferred = readable.filter(|&home| rank(home) == 0).count();
-                Reach {
-                    initial: u16::from(preferred < needed),
+                let preferred_count = readable.filter(|&home| rank(home) == 0).count();
+                RankLimits {
+                    initial: u16::from(preferred_count < needed),
                     hedged: u16::MAX,
                 }
             }
             ReadsTo::Nearest => {
                 let ranks = readable.clone().map(rank);
                 let initial = ranks.clone().nth(needed - 1).unwrap_or(u16::MAX);
-                let nearer = ranks.filter(|&rank| rank < initial).count();
+                let nearer_count = ranks.filter(|&rank| rank < initial).count();
 
                 // A hedged request goes farthest if the initial requests have used up as many of
                 // the available replicas in the last tie as they can.
@@ -318,23 +318,23 @@ impl ReplicaPool {
                     .map(rank)
                     .filter(|&rank| rank >= initial)
                     .enumerate()
-                    .find(|&(used, rank)| rank > initial || nearer + used >= needed)
+                    .find(|&(used, rank)| rank > initial || nearer_count + used >= needed)
                     .map_or(initial, |(_, rank)| rank);
-                Reach { initial, hedged }
+                RankLimits { initial, hedged }
             }
         }
     }
 }
 
-/// The highest [`Selection::rank`] that the initial requests and a hedged request can go to.
-struct Reach {
+/// The highest [`ReplicaChoice::rank`] that the initial requests and a hedged request can go to.
+struct RankLimits {
     initial: u16,
     hedged: u16,
 }
 
-impl Selection {
+impl ReplicaChoice {
     /// Lower for the replicas that a read prefers. Chance decides among those of equal rank.
-    fn rank(self, home: ReplicaIx, read: &Exchange, placement: &Placement) -> u16 {
+    fn rank(self, home: ReplicaIx, read: &ReplicaOp, placement: &Placement) -> u16 {
         match self.reads_to {
             ReadsTo::All => 0,
             ReadsTo::Nearest => placement.rank(read.coordinator, home),
@@ -350,7 +350,7 @@ mod tests {
     use edgelag_base::{LocationIx, Rng, RngStream, Time};
 
     use super::*;
-    use crate::replication::exchange::ExchangeKind;
+    use crate::replication::replica_op::ReplicaOpKind;
     use crate::replication::requester::{Destination, Requester};
 
     const REPLICAS: u16 = 6;
@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn candidates_are_the_replicas_that_some_stream_asks() {
+    fn candidates_match_queried_replicas() {
         let stream = RngStream::for_trial(0, 0);
         let mut rng = stream.rng();
 
@@ -421,23 +421,23 @@ mod tests {
             let pool = random_pool(&placement, &mut rng);
             let reads_to =
                 [ReadsTo::All, ReadsTo::Nearest, ReadsTo::Random][rng.random_range(0..3)];
-            let selection = Selection {
+            let selection = ReplicaChoice {
                 reads_to,
                 needed: rng.random_range(1..=3),
             };
             let hedges = rng.random_bool(0.5);
             let read_with = |label| {
                 let requester = Requester::new(COORDINATOR, stream.substream(label));
-                Exchange::new(
+                ReplicaOp::new(
                     key,
-                    ExchangeKind::Read,
+                    ReplicaOpKind::Read,
                     requester,
                     Destination::coordinator(COORDINATOR),
                 )
             };
 
             let by_region = pool.candidates(selection, hedges, &read_with(0), &placement);
-            let mut asked = BTreeSet::new();
+            let mut queried = BTreeSet::new();
             let mut regions = Vec::new();
             for read in (0..200).map(read_with) {
                 let mut selected = Vec::new();
@@ -445,7 +445,7 @@ mod tests {
                     selected.push(pool.home_or_stand_in(home, &read, &placement));
                 });
                 let fits = |region: &Candidates| {
-                    usize::from(region.asked) == selected.len()
+                    usize::from(region.queried) == selected.len()
                         && region
                             .certain
                             .iter()
@@ -453,11 +453,11 @@ mod tests {
                 };
                 assert!(by_region.iter().any(fits), "{selected:?} {by_region:?}");
 
-                asked.extend(selected);
+                queried.extend(selected);
                 if hedges {
-                    asked.extend(pool.hedge_target(selection, &read, &placement));
+                    queried.extend(pool.hedge_target(selection, &read, &placement));
                 }
-                regions.push(pool.region_of(&read, &placement));
+                regions.push(pool.read_region(&read, &placement));
             }
 
             let mut candidates = BTreeSet::new();
@@ -470,9 +470,9 @@ mod tests {
             // of the two never occur.
             regions.dedup();
             if regions.len() > 1 && reads_to == ReadsTo::Nearest {
-                assert!(asked.is_subset(&candidates), "{key:?}");
+                assert!(queried.is_subset(&candidates), "{key:?}");
             } else {
-                assert_eq!(asked, candidates, "{pool:?} {selection:?} {placement:?}");
+                assert_eq!(queried, candidates, "{pool:?} {selection:?} {placement:?}");
             }
         }
     }

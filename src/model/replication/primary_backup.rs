@@ -11,20 +11,22 @@ use serde::Deserialize;
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, Time};
 
-use super::bounds::Bounds;
+use super::bounds::StalenessBounds;
+use super::capabilities::{
+    Capabilities, Election, Leadership, Propagation, Recovery, ReplicationScope, Writer,
+};
 use super::config::{ConfigError, FindLocation, replicas_named};
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
-use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::{FanOut, Propagator, WriteRates};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
 use super::lags::{LagParameters, LagStep, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::{ReadPlan, ReadSteps};
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::replica_set::ReplicaSet;
 use super::requester::Destination;
-use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
 
 /// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
 const ACK_TIMEOUT: Duration = Duration::from_secs(1);
@@ -59,7 +61,7 @@ pub struct PrimaryBackupSpec {
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
     /// When a backup acknowledges a write; default `received`.
     #[serde(default)]
-    pub acknowledge: Acknowledge,
+    pub acknowledge: AckPoint,
     /// Failover delay: once the primary has been down or isolated for this long, the nearest backup
     /// on the other side takes over; default never. Writes that the new primary lacks are lost. An
     /// isolated old primary keeps accepting writes, and discards them when it rejoins.
@@ -76,26 +78,26 @@ pub struct PrimaryBackupSpec {
     #[serde(default)]
     pub(crate) wipes_backups: bool,
     /// Maximum staleness of reads at backups; default unlimited.
-    pub bounds: Option<Bounds>,
+    pub bounds: Option<StalenessBounds>,
 }
 
 impl PrimaryBackupSpec {
     /// Checks that the keys about failover can be used with this number of replicas.
-    fn check_failover(&self, replicas: u16) -> Result<(), ConfigError> {
-        if self.promote_after.is_some() && replicas > ReplicaSet::CAPACITY {
+    fn check_failover(&self, replica_count: u16) -> Result<(), ConfigError> {
+        if self.promote_after.is_some() && replica_count > ReplicaSet::CAPACITY {
             let problem = format!(
-                "the namespace has {replicas} replicas; `promote_after` supports at most {}",
+                "the namespace has {replica_count} replicas; `promote_after` supports at most {}",
                 ReplicaSet::CAPACITY
             );
             return Err(ConfigError::new("promote_after", problem));
         }
 
-        let needs_backups = [
+        let backup_settings = [
             ("fence_after", self.fence_after.is_some()),
             ("wipes_backups", self.wipes_backups),
         ];
-        for (key, is_set) in needs_backups {
-            if is_set && replicas == 1 {
+        for (key, is_set) in backup_settings {
+            if is_set && replica_count == 1 {
                 let problem = format!(
                     "`{key}` requires backups, but there are none; add a replica, or remove `{key}`"
                 );
@@ -125,7 +127,7 @@ pub enum BackupMode {
 /// When a backup acknowledges a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Acknowledge {
+pub enum AckPoint {
     /// When it has the write on its disk, as with `synchronous_commit = on` in PostgreSQL and
     /// semi-synchronous replication in MySQL. Reads at the backup may still miss the write.
     #[default]
@@ -160,7 +162,7 @@ impl PrimaryBackupSpec {
         placement: &Placement,
         find_location: FindLocation,
     ) -> Result<Propagator, ConfigError> {
-        if self.acknowledge != Acknowledge::Received && self.mode == BackupMode::Asynchronous {
+        if self.acknowledge != AckPoint::Received && self.mode == BackupMode::Asynchronous {
             let problem = "`acknowledge` has no effect, because asynchronous writes wait for no \
                            backup; set `mode`, or remove `acknowledge`";
             return Err(ConfigError::new("acknowledge", problem));
@@ -205,22 +207,22 @@ pub enum ReadFrom {
 
 /// The number of backups that a write waits for: a checked [`BackupMode`].
 #[derive(Clone, Copy, Debug)]
-enum NeededBackups {
+enum RequiredAcks {
     Exactly(u16),
     AllUp { at_least: u16 },
 }
 
-impl NeededBackups {
-    fn new(mode: BackupMode, backups: u16) -> Result<NeededBackups, ConfigError> {
+impl RequiredAcks {
+    fn new(mode: BackupMode, backup_count: u16) -> Result<RequiredAcks, ConfigError> {
         if let BackupMode::SemiSynchronous(count) | BackupMode::Dynamic(count) = mode
-            && !(1..=backups).contains(&count)
+            && !(1..=backup_count).contains(&count)
         {
-            let problem = if backups == 0 {
+            let problem = if backup_count == 0 {
                 "`mode` requires backups, but there are none; add a replica, or remove `mode`"
                     .to_owned()
             } else {
                 format!(
-                    "`mode` requires {count} backups; the number must be from 1 to {backups}, \
+                    "`mode` requires {count} backups; the number must be from 1 to {backup_count}, \
                      the number of backups"
                 )
             };
@@ -228,10 +230,10 @@ impl NeededBackups {
         }
 
         Ok(match mode {
-            BackupMode::Asynchronous => NeededBackups::Exactly(0),
-            BackupMode::SemiSynchronous(count) => NeededBackups::Exactly(count),
-            BackupMode::Synchronous => NeededBackups::Exactly(backups),
-            BackupMode::Dynamic(at_least) => NeededBackups::AllUp { at_least },
+            BackupMode::Asynchronous => RequiredAcks::Exactly(0),
+            BackupMode::SemiSynchronous(count) => RequiredAcks::Exactly(count),
+            BackupMode::Synchronous => RequiredAcks::Exactly(backup_count),
+            BackupMode::Dynamic(at_least) => RequiredAcks::AllUp { at_least },
         })
     }
 }
@@ -240,16 +242,16 @@ impl NeededBackups {
 #[derive(Clone, Debug)]
 pub struct PrimaryBackup {
     initial_primary: ReplicaIx,
-    needed_backups: NeededBackups,
+    required_acks: RequiredAcks,
     backup_count: u16,
     read_from: ReadFrom,
-    acknowledge: Acknowledge,
+    acknowledge: AckPoint,
     propagator: Propagator,
     promotable: ReplicaSet,
     promote_after: Option<Duration>,
     fence_after: Option<Duration>,
     wipes_backups: bool,
-    bounds: Option<Bounds>,
+    bounds: Option<StalenessBounds>,
 }
 
 impl PrimaryBackup {
@@ -260,7 +262,7 @@ impl PrimaryBackup {
         write_rates: &dyn Fn() -> Arc<dyn WriteRates>,
     ) -> Result<PrimaryBackup, ConfigError> {
         let initial_primary = spec.resolve_primary(placement, find_location)?;
-        let needed_backups = NeededBackups::new(spec.mode, placement.count() - 1)?;
+        let required_acks = RequiredAcks::new(spec.mode, placement.count() - 1)?;
         let mut propagator = spec.propagator(placement, find_location)?;
         if spec.pull_on_write {
             propagator.pull_on_write(write_rates())?;
@@ -279,14 +281,14 @@ impl PrimaryBackup {
 
         Ok(PrimaryBackup {
             initial_primary,
-            needed_backups,
+            required_acks,
             backup_count: placement.count() - 1,
             read_from: spec.read_from,
             acknowledge: spec.acknowledge,
             propagator,
             promotable: if spec.promote_locally {
                 placement
-                    .replicas_at(placement.location_of(initial_primary))
+                    .replicas_at(placement.enclosing_location(initial_primary))
                     .collect()
             } else {
                 ReplicaSet::FULL
@@ -306,12 +308,15 @@ impl PrimaryBackup {
     }
 
     /// The replicas to which the primary of a write sends it.
-    fn backups(write: &Exchange, placement: &Placement) -> impl Iterator<Item = ReplicaIx> + use<> {
+    fn backups(
+        write: &ReplicaOp,
+        placement: &Placement,
+    ) -> impl Iterator<Item = ReplicaIx> + use<> {
         placement.replicas_except(write.serving_replica())
     }
 
     /// The number of backups that the coordinator of a write believes to be available.
-    fn count_available_backups(write: &Exchange, placement: &Placement) -> u16 {
+    fn count_available_backups(write: &ReplicaOp, placement: &Placement) -> u16 {
         let available = Self::backups(write, placement)
             .filter(|&backup| !placement.is_known_down(write.coordinator, backup));
 
@@ -320,7 +325,7 @@ impl PrimaryBackup {
 
     /// Counts the backups that may still serve reads. An unreachable one does until its staleness
     /// bound runs out, which works like a read lease.
-    fn count_serving_backups(&self, write: &Exchange, context: &PolicyContext) -> u16 {
+    fn count_serving_backups(&self, write: &ReplicaOp, context: &PolicyContext) -> u16 {
         let lease = self
             .bounds
             .and_then(|bounds| bounds.age)
@@ -339,20 +344,20 @@ impl PrimaryBackup {
         primary: ReplicaIx,
         placement: &Placement,
     ) -> bool {
-        let NeededBackups::AllUp { at_least } = self.needed_backups else {
+        let RequiredAcks::AllUp { at_least } = self.required_acks else {
             return false;
         };
 
-        let here = placement.at[backup];
-        let without_primary = placement.replicas_except(primary).filter(|&peer| {
-            !placement.is_known_down(here, peer)
+        let backup_location = placement.at[backup];
+        let orphaned_peers = placement.replicas_except(primary).filter(|&peer| {
+            !placement.is_known_down(backup_location, peer)
                 && placement.is_known_down(placement.at[peer], primary)
         });
-        !placement.is_known_down(here, backup)
-            && without_primary.count() > usize::from(self.backup_count - at_least)
+        !placement.is_known_down(backup_location, backup)
+            && orphaned_peers.count() > usize::from(self.backup_count - at_least)
     }
 
-    fn read(&self, read: &Exchange, context: &mut PolicyContext) {
+    fn read(&self, read: &ReplicaOp, context: &mut PolicyContext) {
         let replica = read.serving_replica();
 
         if let Some(bounds) = self.bounds {
@@ -361,7 +366,7 @@ impl PrimaryBackup {
             if replica != primary
                 && !self.knows_writes_are_blocked(replica, primary, context.placement)
             {
-                bounds.answer_read(replica, primary, read, context);
+                bounds.serve_read(replica, primary, read, context);
                 return;
             }
         }
@@ -369,7 +374,7 @@ impl PrimaryBackup {
     }
 
     /// Applies a write at the primary and sends it to the backups.
-    fn write(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn write(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         if let Some(bounds) = self.bounds
             && bounds.throttle(write, context)
         {
@@ -379,25 +384,25 @@ impl PrimaryBackup {
         let primary = write.serving_replica();
         context.apply(primary, write);
 
-        match self.needed_backups {
+        match self.required_acks {
             // An asynchronous write needs no acknowledgment, and can commit at once.
-            NeededBackups::Exactly(_) => self.try_commit(write, context),
-            NeededBackups::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
+            RequiredAcks::Exactly(_) => self.try_commit(write, context),
+            RequiredAcks::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
         }
 
         self.propagator.send(primary, write, context);
     }
 
     /// Lets a backup take a write that has reached it, and pass it on.
-    fn receive_write(&self, backup: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+    fn receive_write(&self, backup: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         if self.lags().delays_replay(backup) {
             context.await_replay(backup);
-            if self.acknowledge == Acknowledge::Received {
-                send_acknowledgment(backup, context);
+            if self.acknowledge == AckPoint::Received {
+                send_ack(backup, context);
             }
         } else {
             context.apply(backup, write);
-            send_acknowledgment(backup, context);
+            send_ack(backup, context);
         }
 
         let primary = write.serving_replica();
@@ -405,22 +410,22 @@ impl PrimaryBackup {
     }
 
     /// Lets a backup apply a write after its replay lag.
-    fn apply_replayed(&self, backup: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+    fn apply_replayed(&self, backup: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         context.apply(backup, write);
-        if self.acknowledge != Acknowledge::Received {
-            send_acknowledgment(backup, context);
+        if self.acknowledge != AckPoint::Received {
+            send_ack(backup, context);
         }
     }
 
     /// Commits a write if it has enough acknowledgments.
-    fn try_commit(&self, write: &mut Exchange, context: &mut PolicyContext) {
-        let needed = match self.needed_backups {
-            NeededBackups::Exactly(count) => count,
+    fn try_commit(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
+        let needed = match self.required_acks {
+            RequiredAcks::Exactly(count) => count,
             // Backups that are still silent count as down.
-            NeededBackups::AllUp { at_least } if context.now >= write.begun + ACK_TIMEOUT => {
+            RequiredAcks::AllUp { at_least } if context.now >= write.started_at + ACK_TIMEOUT => {
                 at_least
             }
-            NeededBackups::AllUp { at_least } => {
+            RequiredAcks::AllUp { at_least } => {
                 at_least.max(self.count_serving_backups(write, context))
             }
         };
@@ -431,17 +436,17 @@ impl PrimaryBackup {
     }
 
     /// Whether the primary knows that fewer backups are available than a `dynamic` write needs.
-    pub(super) fn lacks_backups(&self, exchange: &Exchange, placement: &Placement) -> bool {
-        let NeededBackups::AllUp { at_least } = self.needed_backups else {
+    pub(super) fn lacks_backups(&self, replica_op: &ReplicaOp, placement: &Placement) -> bool {
+        let RequiredAcks::AllUp { at_least } = self.required_acks else {
             return false;
         };
 
-        exchange.kind == ExchangeKind::Write
-            && Self::count_available_backups(exchange, placement) < at_least
+        replica_op.kind == ReplicaOpKind::Write
+            && Self::count_available_backups(replica_op, placement) < at_least
     }
 
     pub(super) fn confirms_writes(&self) -> bool {
-        self.acknowledge == Acknowledge::Confirmed
+        self.acknowledge == AckPoint::Confirmed
     }
 
     fn lags(&self) -> &ReplicaLags {
@@ -453,43 +458,43 @@ impl PrimaryBackup {
     pub(super) fn is_isolable(&self) -> bool {
         self.propagator.is_direct()
             && self.bounds.is_none()
-            && matches!(self.needed_backups, NeededBackups::Exactly(_))
+            && matches!(self.required_acks, RequiredAcks::Exactly(_))
             && !self.confirms_writes()
     }
 
     pub(super) fn compute_isolated_write(
         &self,
-        exchange: &Exchange,
+        replica_op: &ReplicaOp,
         placement: &Placement,
         write: &mut IsolatedWrite,
         mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
-        write.begin();
-        write.applied[self.initial_primary] = Time::ZERO;
+        write.start();
+        write.applied_at[self.initial_primary] = Time::ZERO;
 
         for backup in placement.replicas_except(self.initial_primary) {
-            let lag = self.lags().draw(LagStep::Receive, exchange, backup);
-            let replay_lag = self.lags().draw(LagStep::Replay, exchange, backup);
+            let lag = self.lags().draw(LagStep::Receive, replica_op, backup);
+            let replay_lag = self.lags().draw(LagStep::Replay, replica_op, backup);
             let received = round_trip(backup).delayed_by(lag);
             match self.acknowledge {
-                Acknowledge::Received => {
+                AckPoint::Received => {
                     write.store(backup, received);
                     write.apply_later(backup, replay_lag);
                 }
-                Acknowledge::Applied | Acknowledge::Confirmed => {
+                AckPoint::Applied | AckPoint::Confirmed => {
                     write.store(backup, received.delayed_by(replay_lag));
                 }
             }
         }
 
-        if let NeededBackups::Exactly(needed) = self.needed_backups {
+        if let RequiredAcks::Exactly(needed) = self.required_acks {
             write.commit(needed);
         }
     }
 }
 
 impl Protocol for PrimaryBackup {
-    fn traits(&self) -> Traits {
+    fn capabilities(&self) -> Capabilities {
         let promotion = self.promote_after.map(|timeout| Election {
             timeout,
             voters: ReplicaSet::EMPTY,
@@ -504,12 +509,11 @@ impl Protocol for PrimaryBackup {
             None => ReadPlan::Local,
         };
 
-        let waits_for_all =
-            matches!(self.needed_backups, NeededBackups::Exactly(it) if it == self.backup_count);
+        let waits_for_all = matches!(self.required_acks, RequiredAcks::Exactly(count) if count == self.backup_count);
         let are_backups_fresh = waits_for_all && !self.propagator.lags.delays_any_replay();
 
-        Traits {
-            copies: Copies::Everywhere,
+        Capabilities {
+            copies: ReplicationScope::Everywhere,
             writer: Writer::Leader(Leadership {
                 initial: self.initial_primary,
                 election: promotion,
@@ -527,33 +531,33 @@ impl Protocol for PrimaryBackup {
     #[inline]
     fn destinations(
         &self,
-        kind: ExchangeKind,
+        kind: ReplicaOpKind,
         _: KeyId,
         from: LocationIx,
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone {
         let primary = self.primary_for(from, placement);
         let readable = match (kind, self.read_from) {
-            (ExchangeKind::Write, _) | (_, ReadFrom::Primary) => &[],
+            (ReplicaOpKind::Write, _) | (_, ReadFrom::Primary) => &[],
             (_, ReadFrom::Nearest) => placement.equally_near(from),
             (_, ReadFrom::Random | ReadFrom::RandomBackup) => placement.available(from),
         };
-        let spared = (self.read_from == ReadFrom::RandomBackup).then_some(primary);
+        let excluded = (self.read_from == ReadFrom::RandomBackup).then_some(primary);
 
         let replicas = readable
             .iter()
             .copied()
-            .filter(move |&replica| Some(replica) != spared);
+            .filter(move |&replica| Some(replica) != excluded);
         let fallback = replicas.clone().next().is_none().then_some(primary);
         replicas
             .chain(fallback)
             .map(|replica| Destination::replica(replica, placement))
     }
 
-    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        match exchange.kind {
-            ExchangeKind::Read => self.read(exchange, context),
-            ExchangeKind::Write => self.write(exchange, context),
+    fn begin(&self, replica_op: &mut ReplicaOp, context: &mut PolicyContext) {
+        match replica_op.kind {
+            ReplicaOpKind::Read => self.read(replica_op, context),
+            ReplicaOpKind::Write => self.write(replica_op, context),
         }
     }
 
@@ -561,43 +565,43 @@ impl Protocol for PrimaryBackup {
         &self,
         at: Participant,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         match (at, message) {
             // The exchange has waited because of the bounds, and checks them again.
-            (Participant::Replica(_), Message::CaughtUp) => self.begin(exchange, context),
+            (Participant::Replica(_), Message::CaughtUp) => self.begin(replica_op, context),
             (Participant::Replica(backup), Message::Timer(_)) => {
-                self.apply_replayed(backup, exchange, context);
+                self.apply_replayed(backup, replica_op, context);
             }
             (Participant::Replica(_), Message::ConfirmLeader) => {
                 context.send(at, Participant::Coordinator, Message::LeaderConfirmed);
             }
             // The only other message to a backup is `Message::Store`.
-            (Participant::Replica(backup), _) => self.receive_write(backup, exchange, context),
+            (Participant::Replica(backup), _) => self.receive_write(backup, replica_op, context),
             (Participant::Coordinator, Message::Stored { by }) => {
                 // A backup receives a write twice if a fault reshapes the tree while it's in transit.
-                if !exchange.responded.contains(by) {
-                    exchange.responded.insert(by);
+                if !replica_op.responded.contains(by) {
+                    replica_op.responded.insert(by);
                     if self.confirms_writes() {
                         context.send_to(by, Message::ConfirmLeader);
                     } else {
-                        exchange.responses += 1;
+                        replica_op.responses += 1;
                     }
                 }
-                self.try_commit(exchange, context);
+                self.try_commit(replica_op, context);
             }
             (Participant::Coordinator, Message::LeaderConfirmed) => {
-                exchange.responses += 1;
-                self.try_commit(exchange, context);
+                replica_op.responses += 1;
+                self.try_commit(replica_op, context);
             }
             // The only other message to the coordinator is `Message::Timer`.
-            (Participant::Coordinator, _) => self.try_commit(exchange, context),
+            (Participant::Coordinator, _) => self.try_commit(replica_op, context),
         }
     }
 }
 
-fn send_acknowledgment(backup: ReplicaIx, context: &mut PolicyContext) {
+fn send_ack(backup: ReplicaIx, context: &mut PolicyContext) {
     let stored = Message::Stored { by: backup };
     context.send(
         Participant::Replica(backup),

@@ -1,25 +1,25 @@
 //! What the rest of the program can ask about a policy.
 //!
-//! Every answer is derived from the policy's [`Traits`](super::traits::Traits), so a new policy
+//! Every answer is derived from the policy's [`Capabilities`](super::capabilities::Capabilities), so a new policy
 //! adds nothing here. Matches have no wildcard arms: a new trait variant must answer each question.
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx};
 
-use super::bounds::Bounds;
-use super::contacts::ContactsSpec;
+use super::bounds::StalenessBounds;
+use super::capabilities::{Election, Leadership, Propagation, Recovery, ReplicationScope, Writer};
 use super::effect::Message;
 use super::fan_out::{PollTimer, Propagator};
-use super::first_of::{Asked, FirstOf};
+use super::first_responses::{FirstResponses, ReadTargets};
 use super::gossip;
-use super::homes::Homes;
+use super::gossip_schedule::GossipScheduleSpec;
+use super::homes::HomeReplicas;
 use super::lags::ReplicaLags;
 use super::placement::Placement;
 use super::policy::Policy;
 use super::quorum::majority;
 use super::read_plan::{Coupling, ReadPath, ReadPlan, ReadSteps};
 use super::requester::StrongRead;
-use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Writer};
 use crate::hedge_delay::HedgeAfter;
 
 /// Where keys are stored.
@@ -27,19 +27,23 @@ impl Policy {
     /// Whether a replica may store a key. There can be fewer copies than replicas.
     #[inline]
     pub fn may_store(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
-        match &self.traits.copies {
-            Copies::Everywhere | Copies::Sloppy(_) => true,
-            Copies::Except(excluded) => !excluded.contains(replica),
-            Copies::Ring(count) => Homes::on_ring(key, *count, placement.count()).contains(replica),
-            Copies::AtHome(homes) => homes.of(key) == replica,
+        match &self.capabilities.copies {
+            ReplicationScope::Everywhere | ReplicationScope::Sloppy(_) => true,
+            ReplicationScope::Except(excluded) => !excluded.contains(replica),
+            ReplicationScope::Ring(count) => {
+                HomeReplicas::on_ring(key, *count, placement.count()).contains(replica)
+            }
+            ReplicationScope::AtHome(homes) => homes.replica_for(key) == replica,
         }
     }
 
     /// Returns true if a replica stores only some of the keys.
-    pub(crate) fn splits_keys(&self, placement: &Placement) -> bool {
-        match &self.traits.copies {
-            Copies::Everywhere | Copies::Sloppy(_) | Copies::Except(_) => false,
-            Copies::Ring(_) | Copies::AtHome(_) => {
+    pub(crate) fn is_sharded(&self, placement: &Placement) -> bool {
+        match &self.capabilities.copies {
+            ReplicationScope::Everywhere
+            | ReplicationScope::Sloppy(_)
+            | ReplicationScope::Except(_) => false,
+            ReplicationScope::Ring(_) | ReplicationScope::AtHome(_) => {
                 self.copies_per_key(placement) < placement.count()
             }
         }
@@ -53,9 +57,12 @@ impl Policy {
 
     /// In a sloppy quorum, this replica and all later ones only stand in for others.
     pub fn first_stand_in(&self) -> Option<ReplicaIx> {
-        match self.traits.copies {
-            Copies::Sloppy(homes) => Some(ReplicaIx(homes)),
-            Copies::Everywhere | Copies::Except(_) | Copies::Ring(_) | Copies::AtHome(_) => None,
+        match self.capabilities.copies {
+            ReplicationScope::Sloppy(homes) => Some(ReplicaIx(homes)),
+            ReplicationScope::Everywhere
+            | ReplicationScope::Except(_)
+            | ReplicationScope::Ring(_)
+            | ReplicationScope::AtHome(_) => None,
         }
     }
 
@@ -74,7 +81,7 @@ impl Policy {
     /// Whether one replica orders all writes to a key, and therefore knows its newest version.
     #[inline]
     pub fn orders_writes(&self) -> bool {
-        match &self.traits.writer {
+        match &self.capabilities.writer {
             Writer::Leader(_) | Writer::Owner => true,
             Writer::AnyReplica { .. } | Writer::Coordinator { .. } => false,
         }
@@ -83,7 +90,7 @@ impl Policy {
     /// Whether a replica can merge each write into its value and propagate the result.
     #[inline]
     pub fn merges(&self) -> bool {
-        match &self.traits.writer {
+        match &self.capabilities.writer {
             Writer::AnyReplica { merges } | Writer::Coordinator { merges } => *merges,
             Writer::Leader(_) | Writer::Owner => false,
         }
@@ -92,7 +99,7 @@ impl Policy {
     /// Whether the coordinator's own replica reads and stores locally, without a message.
     #[inline]
     pub fn coordinator_stores(&self) -> bool {
-        match &self.traits.writer {
+        match &self.capabilities.writer {
             Writer::Coordinator { .. } => false,
             Writer::Leader(_) | Writer::Owner | Writer::AnyReplica { .. } => true,
         }
@@ -123,7 +130,7 @@ impl Policy {
     /// Returns true if each read exchanges messages with the leader, and fails if it changes.
     pub fn reads_consult_leader(&self) -> bool {
         matches!(
-            self.traits.reads,
+            self.capabilities.reads,
             ReadPlan::Steps(
                 ReadSteps::ConfirmLeader | ReadSteps::AppendToLog | ReadSteps::SyncWithLeader
             )
@@ -132,7 +139,7 @@ impl Policy {
 
     #[inline]
     fn leadership(&self) -> Option<&Leadership> {
-        match &self.traits.writer {
+        match &self.capabilities.writer {
             Writer::Leader(leadership) => Some(leadership),
             Writer::Owner | Writer::AnyReplica { .. } | Writer::Coordinator { .. } => None,
         }
@@ -184,7 +191,7 @@ impl Policy {
 
     /// The time from a commit until the leader sends the notice of it.
     #[inline]
-    pub fn commit_notice(&self) -> Duration {
+    pub fn commit_notice_delay(&self) -> Duration {
         self.leadership()
             .and_then(|leader| leader.commit_notice)
             .unwrap_or_default()
@@ -205,7 +212,7 @@ impl Policy {
     /// Whether a write eventually goes to all replicas, or to the only one that has its key.
     #[inline]
     pub fn reaches_all(&self) -> bool {
-        match &self.traits.propagation {
+        match &self.capabilities.propagation {
             Propagation::Direct { reaches_all, .. } => *reaches_all,
             Propagation::None
             | Propagation::Lossy(_)
@@ -217,7 +224,7 @@ impl Policy {
 
     #[inline]
     fn propagator(&self) -> Option<&Propagator> {
-        match &self.traits.propagation {
+        match &self.capabilities.propagation {
             Propagation::Followers(propagator) => Some(propagator),
             Propagation::None
             | Propagation::Direct { .. }
@@ -231,7 +238,7 @@ impl Policy {
     /// in order.
     #[inline]
     pub fn keeps_message_order(&self) -> bool {
-        self.propagator().is_some_and(Propagator::keeps_order)
+        self.propagator().is_some_and(Propagator::preserves_order)
     }
 
     /// Whether followers forward writes, so that if one misses a write, those downstream do too.
@@ -241,7 +248,7 @@ impl Policy {
     }
 
     /// The followers to which `relay` forwards the writes of `source`.
-    pub fn downstream_of(
+    pub fn relay_targets(
         &self,
         relay: ReplicaIx,
         source: ReplicaIx,
@@ -249,17 +256,17 @@ impl Policy {
     ) -> Vec<ReplicaIx> {
         self.propagator()
             .into_iter()
-            .flat_map(|it| it.children(source, relay, placement))
+            .flat_map(|propagator| propagator.children(source, relay, placement))
             .collect()
     }
 
     /// Whether writes can wait at their sender even without faults.
     #[inline]
     pub fn delays_writes(&self) -> bool {
-        match &self.traits.propagation {
+        match &self.capabilities.propagation {
             Propagation::None | Propagation::Direct { .. } => false,
             Propagation::Followers(propagator) => {
-                propagator.delays() || self.commit_notice() > Duration::ZERO
+                propagator.delays_writes() || self.commit_notice_delay() > Duration::ZERO
             }
             Propagation::Lossy(_) | Propagation::Gossip { .. } | Propagation::Opaque => true,
         }
@@ -280,7 +287,7 @@ impl Policy {
     /// Whether only the policy's author knows its replication lags.
     #[inline]
     pub fn has_opaque_lags(&self) -> bool {
-        match &self.traits.propagation {
+        match &self.capabilities.propagation {
             Propagation::Opaque => true,
             Propagation::None
             | Propagation::Direct { .. }
@@ -294,7 +301,7 @@ impl Policy {
     /// count as at most `max`, so that a heavy tail has a mean.
     #[inline]
     pub fn typical_lag(&self, replica_count: u16, max: Duration) -> Duration {
-        match &self.traits.propagation {
+        match &self.capabilities.propagation {
             Propagation::Followers(propagator) => propagator.typical_lag(max),
             Propagation::Gossip { every } => gossip::typical_lag(*every, replica_count),
             Propagation::None
@@ -307,10 +314,10 @@ impl Policy {
     /// The longest time from a commit until all replicas have the write, without faults and network
     /// delays; [`Duration::MAX`] if none is known.
     #[inline]
-    pub fn longest_lag(&self) -> Duration {
-        match &self.traits.propagation {
+    pub fn max_lag(&self) -> Duration {
+        match &self.capabilities.propagation {
             Propagation::None => Duration::ZERO,
-            Propagation::Followers(propagator) => propagator.longest_lag(&Dist::most),
+            Propagation::Followers(propagator) => propagator.longest_lag(&Dist::max),
             Propagation::Direct { .. }
             | Propagation::Lossy(_)
             | Propagation::Gossip { .. }
@@ -320,15 +327,17 @@ impl Policy {
 
     /// As [`Policy::longest_lag`], but about one of this many `writes` may take longer.
     #[inline]
-    pub fn rare_lag(&self, writes: f64) -> Duration {
-        match &self.traits.propagation {
+    pub fn tail_lag(&self, writes: f64) -> Duration {
+        match &self.capabilities.propagation {
             Propagation::None
             | Propagation::Direct {
                 reaches_all: true,
                 skips_replicas: false,
             } => Duration::ZERO,
             Propagation::Lossy(repair) => repair.rare_lag(writes),
-            Propagation::Followers(propagator) => propagator.longest_lag(&|lag| lag.rare(writes)),
+            Propagation::Followers(propagator) => {
+                propagator.longest_lag(&|lag| lag.tail_bound(writes))
+            }
             Propagation::Direct { .. } | Propagation::Gossip { .. } | Propagation::Opaque => {
                 Duration::MAX
             }
@@ -345,7 +354,7 @@ impl Policy {
         /// Each round of anti-entropy repairs about half of what is left, or more.
         const ROUNDS: u64 = 10;
 
-        match &self.traits.propagation {
+        match &self.capabilities.propagation {
             Propagation::Lossy(repair) => repair.time_to_repair(MISSED_WRITES),
             Propagation::Direct {
                 skips_replicas: true,
@@ -364,7 +373,7 @@ impl Policy {
     /// Whether a replica that was down receives its missed writes when it returns.
     #[inline]
     pub fn resends_missed(&self) -> bool {
-        match &self.traits.recovery {
+        match &self.capabilities.recovery {
             Recovery::CatchUp => true,
             Recovery::Repair { .. } => false,
         }
@@ -373,8 +382,8 @@ impl Policy {
     /// Whether reads can stay stale after a fault, because replicas never receive the writes that
     /// they have missed.
     #[inline]
-    pub fn keeps_gaps(&self) -> bool {
-        let recovers = match &self.traits.recovery {
+    pub fn stays_stale_after_faults(&self) -> bool {
+        let recovers = match &self.capabilities.recovery {
             Recovery::CatchUp => true,
             Recovery::Repair {
                 hint_delay,
@@ -388,16 +397,16 @@ impl Policy {
 
     /// Whether a replica can lack a write for as long as nobody reads or writes its key, so that
     /// its state depends on more than the last writes.
-    pub(crate) fn lacks_writes_until_used(&self, has_faults: bool) -> bool {
-        let always = match &self.traits.propagation {
+    pub(crate) fn repairs_lazily(&self, has_faults: bool) -> bool {
+        let always = match &self.capabilities.propagation {
             Propagation::Direct { skips_replicas, .. } => *skips_replicas,
-            Propagation::Lossy(repair) => repair.relies_on_reads(),
+            Propagation::Lossy(repair) => repair.relies_on_read_repair(),
             Propagation::None
             | Propagation::Followers(_)
             | Propagation::Gossip { .. }
             | Propagation::Opaque => false,
         };
-        let after_faults = match &self.traits.recovery {
+        let after_faults = match &self.capabilities.recovery {
             Recovery::CatchUp => false,
             Recovery::Repair { hint_delay, .. } => hint_delay.is_none() && self.has_read_repair(),
         };
@@ -409,7 +418,7 @@ impl Policy {
     #[inline]
     pub fn forgets_deletes(&self) -> bool {
         self.anti_entropy()
-            .is_some_and(ContactsSpec::forgets_deletes)
+            .is_some_and(GossipScheduleSpec::expires_tombstones)
     }
 
     /// Whether replicas compare their data periodically, as in gossip.
@@ -418,8 +427,8 @@ impl Policy {
         self.anti_entropy().is_some()
     }
 
-    fn anti_entropy(&self) -> Option<&ContactsSpec> {
-        match &self.traits.recovery {
+    fn anti_entropy(&self) -> Option<&GossipScheduleSpec> {
+        match &self.capabilities.recovery {
             Recovery::CatchUp => None,
             Recovery::Repair { anti_entropy, .. } => anti_entropy.as_ref(),
         }
@@ -427,8 +436,8 @@ impl Policy {
 
     /// The longest time after its return until a replica gets its hints; zero without hints.
     #[inline]
-    pub fn wait_for_hints(&self) -> Duration {
-        match &self.traits.recovery {
+    pub fn max_hint_delay(&self) -> Duration {
+        match &self.capabilities.recovery {
             Recovery::CatchUp => Duration::ZERO,
             Recovery::Repair { hint_delay, .. } => hint_delay.unwrap_or(Duration::ZERO),
         }
@@ -445,22 +454,23 @@ impl Policy {
     /// Which steps a read takes. The direct execution computes simple reads without events.
     #[inline]
     pub fn read_path(&self) -> ReadPath {
-        self.traits.reads.path()
+        self.capabilities.reads.path()
     }
 
     /// Whether a read sees every write that committed before it began, as long as nothing fails.
     #[inline]
     pub fn reads_are_fresh(&self) -> bool {
-        self.traits.reads_are_fresh
+        self.capabilities.reads_are_fresh
     }
 
     /// Whether a [`StrongRead::Quorum`] sees every write that committed before it began.
     pub fn majority_reads_are_fresh(&self) -> bool {
-        match &self.traits.reads {
-            ReadPlan::FirstOf(FirstOf {
-                asked: Asked::Pool {
-                    pool, write_quorum, ..
-                },
+        match &self.capabilities.reads {
+            ReadPlan::FirstOf(FirstResponses {
+                targets:
+                    ReadTargets::Pool {
+                        pool, write_quorum, ..
+                    },
                 ..
             }) => !pool.sloppy && majority(pool.n) + write_quorum > pool.n,
             ReadPlan::FirstOf(_) | ReadPlan::Local | ReadPlan::Steps(_) => false,
@@ -468,11 +478,11 @@ impl Policy {
     }
 
     /// Whether it can serve such a read.
-    pub fn offers(&self, read: StrongRead) -> bool {
+    pub fn supports(&self, read: StrongRead) -> bool {
         match read {
-            StrongRead::Primary => self.orders_writes() && self.age_of_reads().is_none(),
-            StrongRead::Quorum => match &self.traits.reads {
-                ReadPlan::FirstOf(plan) => matches!(plan.asked, Asked::Pool { .. }),
+            StrongRead::Primary => self.orders_writes() && self.read_lookback().is_none(),
+            StrongRead::Quorum => match &self.capabilities.reads {
+                ReadPlan::FirstOf(plan) => matches!(plan.targets, ReadTargets::Pool { .. }),
                 ReadPlan::Local | ReadPlan::Steps(_) => false,
             },
         }
@@ -481,22 +491,27 @@ impl Policy {
     /// Why reads and writes must be simulated together in time order; `None` if they need not be.
     #[inline]
     pub fn coupling(&self) -> Option<Coupling> {
-        self.traits.reads.coupling()
+        self.capabilities.reads.coupling()
     }
 
     /// Whether reads refer to positions in the leader's [`Log`](super::Log).
     #[inline]
     pub fn uses_log(&self) -> bool {
-        self.traits.reads.steps().is_some_and(|steps| match steps {
-            ReadSteps::ConfirmLeader | ReadSteps::AppendToLog => false,
-            ReadSteps::CheckBounds(_) | ReadSteps::SyncWithLeader | ReadSteps::LookBack(_) => true,
-        })
+        self.capabilities
+            .reads
+            .steps()
+            .is_some_and(|steps| match steps {
+                ReadSteps::ConfirmLeader | ReadSteps::AppendToLog => false,
+                ReadSteps::CheckBounds(_) | ReadSteps::SyncWithLeader | ReadSteps::LookBack(_) => {
+                    true
+                }
+            })
     }
 
     /// When a coordinator asks a further replica for a slow read; `None` if it never does.
     #[inline]
     pub fn hedge(&self) -> Option<HedgeAfter> {
-        match &self.traits.reads {
+        match &self.capabilities.reads {
             ReadPlan::FirstOf(plan) => plan.hedge(),
             ReadPlan::Local | ReadPlan::Steps(_) => None,
         }
@@ -504,7 +519,7 @@ impl Policy {
 
     /// Returns how many responses a quorum read waits for, or `None` for other reads.
     pub(crate) fn read_quorum(&self) -> Option<u16> {
-        match &self.traits.reads {
+        match &self.capabilities.reads {
             ReadPlan::FirstOf(plan) => plan.quorum(),
             ReadPlan::Local | ReadPlan::Steps(_) => None,
         }
@@ -518,8 +533,8 @@ impl Policy {
 
     /// How old the state is that reads return, if they read the past.
     #[inline]
-    pub fn age_of_reads(&self) -> Option<Duration> {
-        match self.traits.reads.steps()? {
+    pub fn read_lookback(&self) -> Option<Duration> {
+        match self.capabilities.reads.steps()? {
             ReadSteps::LookBack(age) => Some(age),
             ReadSteps::CheckBounds(_)
             | ReadSteps::ConfirmLeader
@@ -529,13 +544,13 @@ impl Policy {
     }
 
     /// Whether a follower answers a read after it has applied all that the leader had committed.
-    pub(crate) fn reads_at_synchronized_followers(&self) -> bool {
-        self.traits.reads.steps() == Some(ReadSteps::SyncWithLeader)
+    pub(crate) fn reads_sync_with_leader(&self) -> bool {
+        self.capabilities.reads.steps() == Some(ReadSteps::SyncWithLeader)
     }
 
     /// How far followers that answer reads may be behind, if that is limited.
-    pub(crate) fn bounds(&self) -> Option<Bounds> {
-        match self.traits.reads.steps()? {
+    pub(crate) fn bounds(&self) -> Option<StalenessBounds> {
+        match self.capabilities.reads.steps()? {
             ReadSteps::CheckBounds(bounds) => Some(bounds),
             ReadSteps::ConfirmLeader
             | ReadSteps::AppendToLog

@@ -5,8 +5,8 @@
 
 use edgelag_base::Duration;
 
-use super::bounds::Bounds;
-use super::first_of::FirstOf;
+use super::bounds::StalenessBounds;
+use super::first_responses::FirstResponses;
 
 /// How a read is served once it has reached its coordinator.
 #[derive(Clone, Debug)]
@@ -15,7 +15,7 @@ pub(super) enum ReadPlan {
     Local,
     /// The coordinator asks replicas and returns the newest version among the first responses. The
     /// policy never sees the read.
-    FirstOf(FirstOf),
+    FirstOf(FirstResponses),
     /// The serving replica responds after steps that the policy runs itself. These reads are always
     /// simulated with events.
     Steps(ReadSteps),
@@ -25,7 +25,7 @@ pub(super) enum ReadPlan {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum ReadSteps {
     /// Checks that it is within these staleness bounds. If not, it waits or redirects the read.
-    CheckBounds(Bounds),
+    CheckBounds(StalenessBounds),
     /// Has a majority confirm its leadership. Concurrent reads share a confirmation.
     ConfirmLeader,
     /// Replicates the read through the log, like a write.
@@ -41,7 +41,7 @@ impl ReadPlan {
     pub(super) fn path(&self) -> ReadPath {
         match self {
             ReadPlan::Local => ReadPath::Local,
-            ReadPlan::FirstOf(plan) if plan.takes_more_steps() => ReadPath::AfterStep,
+            ReadPlan::FirstOf(plan) if plan.may_need_extra_steps() => ReadPath::AfterStep,
             ReadPlan::FirstOf(_) => ReadPath::Collected,
             ReadPlan::Steps(steps) => match steps {
                 ReadSteps::CheckBounds(_) => ReadPath::Local,

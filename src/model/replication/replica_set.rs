@@ -109,11 +109,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_set_lists_its_replicas_in_order_and_ignores_those_beyond_its_capacity() {
+    fn iterates_in_order_and_ignores_out_of_range() {
         let set: ReplicaSet = [63, 5, 64, 0, 5].into_iter().map(ReplicaIx).collect();
 
-        let listed: Vec<ReplicaIx> = set.iter().collect();
-        assert_eq!(listed, [ReplicaIx(0), ReplicaIx(5), ReplicaIx(63)]);
+        let members: Vec<ReplicaIx> = set.iter().collect();
+        assert_eq!(members, [ReplicaIx(0), ReplicaIx(5), ReplicaIx(63)]);
         assert!(!ReplicaSet::FULL.contains(ReplicaIx(64)));
     }
 }

@@ -9,7 +9,7 @@
 //! | Rule | Chosen by | Each write first calls |
 //! |---|---|---|
 //! | keep the newer version | [`Replicas::new`] | nothing |
-//! | keep the last accepted | [`Replicas::with_acceptance_order`] | [`Replicas::note_accepted`] |
+//! | keep the last accepted | [`Replicas::with_acceptance_order`] | [`Replicas::record_accepted`] |
 //! | merge both | [`Replicas::with_merging`] | [`Replicas::merge_new_write`] |
 //!
 //! [`Replicas::store`] applies the rule. Only [`Replicas::overwrite`] bypasses it. Both
@@ -45,10 +45,10 @@ impl Replicas {
     pub fn new(count: u16, initial: InitialVersions) -> Replicas {
         Replicas::Live(CurrentVersions {
             replica_count: usize::from(count),
-            homes: usize::from(count),
+            home_count: usize::from(count),
             initial,
-            received: KeyRows::default(),
-            held: Vec::new(),
+            rows: KeyRows::default(),
+            versions: Vec::new(),
             rule: JoinRule::Newest,
             last_coordinated: FxHashMap::default(),
             log: None,
@@ -62,7 +62,7 @@ impl Replicas {
     /// The replicas are a recorded history.
     #[must_use]
     pub fn with_stand_ins(mut self, first: ReplicaIx) -> Replicas {
-        self.live_mut().homes = first.index();
+        self.live_mut().home_count = first.index();
         self
     }
 
@@ -77,7 +77,7 @@ impl Replicas {
         self
     }
 
-    /// Makes replicas keep the change that was [accepted](Replicas::note_accepted) last, even if
+    /// Makes replicas keep the change that was [accepted](Replicas::record_accepted) last, even if
     /// they have a newer one.
     ///
     /// # Panics
@@ -103,7 +103,7 @@ impl Replicas {
     /// The version that a replica stores at `now`, expired or not.
     pub fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         match self {
-            Replicas::Live(live) => live.held(replica, key),
+            Replicas::Live(live) => live.stored_version(replica, key),
             Replicas::Past(past) => past.version_at(replica, key, now),
         }
     }
@@ -131,7 +131,7 @@ impl Replicas {
     /// The replicas are a recorded history.
     pub fn received_keys(&self) -> Vec<KeyId> {
         match self {
-            Replicas::Live(live) => live.received.ascending().map(|(key, _)| key).collect(),
+            Replicas::Live(live) => live.rows.iter_sorted().map(|(key, _)| key).collect(),
             Replicas::Past(_) => panic!("a recorded history does not list its keys"),
         }
     }
@@ -147,26 +147,26 @@ impl Replicas {
 
     /// Lets a replica continue the log, if there is one. The entries that it lacks are lost, so
     /// that other replicas pass them.
-    pub fn continue_log_at(&mut self, leader: ReplicaIx) {
-        self.change_log(|log, live| {
-            log.continue_at(leader, live.holdings_of(leader));
+    pub fn set_log_leader(&mut self, leader: ReplicaIx) {
+        self.update_log(|log, live| {
+            log.fail_over_to(leader, live.has_version_fn(leader));
             for replica in (0..live.replica_count).map(ReplicaIx::from_position) {
-                log.advance(replica, live.holdings_of(replica));
+                log.advance(replica, live.has_version_fn(replica));
             }
         });
     }
 
     /// Records in the log, if there is one, whether a replica hears from the leader from `now` on.
     pub fn set_contact(&mut self, replica: ReplicaIx, has_contact: bool, now: Time) {
-        self.change_log(|log, _| log.set_contact(replica, has_contact, now));
+        self.update_log(|log, _| log.set_contact(replica, has_contact, now));
     }
 
     #[inline]
-    fn change_log(&mut self, change: impl FnOnce(&mut Log, &CurrentVersions)) {
+    fn update_log(&mut self, update: impl FnOnce(&mut Log, &CurrentVersions)) {
         if let Replicas::Live(live) = self
             && let Some(mut log) = live.log.take()
         {
-            change(&mut log, live);
+            update(&mut log, live);
             live.log = Some(log);
         }
     }
@@ -177,7 +177,7 @@ impl Replicas {
     /// The result has no meaning. The caller must use it, or the compiler removes the load.
     pub fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
         match self {
-            Replicas::Live(live) => u64::from(live.held(replica, key).number()),
+            Replicas::Live(live) => u64::from(live.stored_version(replica, key).number()),
             Replicas::Past(past) => past.prefetch(replica, key),
         }
     }
@@ -196,17 +196,17 @@ impl Replicas {
     ) -> Version {
         let live = self.live_mut();
         let slot = live.slot(replica, key);
-        let before = live.held[slot];
+        let before = live.versions[slot];
         let after = live.rule.join(key, before, version);
-        live.held[slot] = after;
+        live.versions[slot] = after;
 
-        self.change_log(|log, live| {
+        self.update_log(|log, live| {
             if after != before {
                 log.record(replica, key, after, now);
             } else if version != before {
-                log.record_overtaken(replica, key, version, now);
+                log.record_superseded(replica, key, version, now);
             }
-            log.advance(replica, live.holdings_of(replica));
+            log.advance(replica, live.has_version_fn(replica));
         });
         after
     }
@@ -218,16 +218,16 @@ impl Replicas {
     /// The replicas are a recorded history.
     pub fn overwrite(&mut self, replica: ReplicaIx, key: KeyId, version: Version) -> Version {
         let live = self.live_mut();
-        let before = live.held(replica, key);
+        let before = live.stored_version(replica, key);
         if before == version {
             return before;
         }
         let slot = live.slot(replica, key);
-        live.held[slot] = version;
+        live.versions[slot] = version;
 
-        self.change_log(|log, live| {
-            log.set_back(replica, key, live.holdings_of(replica));
-            log.advance(replica, live.holdings_of(replica));
+        self.update_log(|log, live| {
+            log.rewind(replica, key, live.has_version_fn(replica));
+            log.advance(replica, live.has_version_fn(replica));
         });
         before
     }
@@ -244,7 +244,7 @@ impl Replicas {
         write: MergingWrite,
     ) -> Version {
         let live = self.live_mut();
-        let held = live.held(replica, key);
+        let stored = live.stored_version(replica, key);
         let JoinRule::Merge(states) = &mut live.rule else {
             panic!("`merge_new_write` needs replicas that were created `with_merging`")
         };
@@ -253,9 +253,9 @@ impl Replicas {
         let last = live
             .last_coordinated
             .entry((replica, key))
-            .or_insert(live.initial.of(key));
-        let known = states.join(key, *last, held);
-        *last = states.write(known, replica, write);
+            .or_insert(live.initial.get(key));
+        let base = states.join(key, *last, stored);
+        *last = states.write(base, replica, write);
         *last
     }
 
@@ -264,7 +264,7 @@ impl Replicas {
     ///
     /// Only replicas [`with_acceptance_order`](Replicas::with_acceptance_order) need this order.
     /// All other replicas ignore the call, so the caller need not know the rule.
-    pub fn note_accepted(&mut self, key: KeyId, version: Version) {
+    pub fn record_accepted(&mut self, key: KeyId, version: Version) {
         if let Replicas::Live(live) = self
             && let JoinRule::LastAccepted(order) = &mut live.rule
         {
@@ -280,24 +280,24 @@ impl Replicas {
     /// Whether `held` covers `version` of the same key: it is equal or newer or, with merging
     /// replicas, includes all writes in it.
     #[inline]
-    pub fn covers(&self, held: Version, version: Version) -> bool {
+    pub fn covers(&self, stored: Version, version: Version) -> bool {
         match self.states() {
-            None => held.number() >= version.number(),
-            Some(states) => states.covers(held, version),
+            None => stored.number() >= version.number(),
+            Some(states) => states.covers(stored, version),
         }
     }
 
     /// Whether a replica that holds `held` stays unchanged when it receives `version` of the same
     /// key. This differs from [`Replicas::covers`] only if the last accepted version wins, because
     /// an old version can then overwrite a newer one.
-    pub fn ignores(&self, key: KeyId, held: Version, version: Version) -> bool {
+    pub fn ignores(&self, key: KeyId, stored: Version, version: Version) -> bool {
         if let Replicas::Live(live) = self
             && let JoinRule::LastAccepted(order) = &live.rule
         {
-            return order.last_of(key, held, version) == held;
+            return order.last_accepted(key, stored, version) == stored;
         }
 
-        self.covers(held, version)
+        self.covers(stored, version)
     }
 
     /// The join of two versions of a key: the newer one or, with merging replicas, a version that
@@ -315,7 +315,7 @@ impl Replicas {
     }
 
     /// The join of every replica's last version of a key.
-    pub fn join_of_all(&mut self, key: KeyId) -> Version {
+    pub fn join_all(&mut self, key: KeyId) -> Version {
         let count = match self {
             Replicas::Live(live) => live.replica_count as u16,
             Replicas::Past(past) => past.replica_count(),
@@ -323,15 +323,15 @@ impl Replicas {
 
         let mut joined = self.latest_version(ReplicaIx(0), key);
         for replica in (1..count).map(ReplicaIx) {
-            let held = self.latest_version(replica, key);
-            joined = self.join(key, joined, held);
+            let stored = self.latest_version(replica, key);
+            joined = self.join(key, joined, stored);
         }
         joined
     }
 
     /// For each replica, how many of the writes that it coordinated are included in this version.
     /// The slice is empty if replicas do not merge.
-    pub fn included(&self, version: Version) -> &[u32] {
+    pub fn version_vector(&self, version: Version) -> &[u32] {
         match self.states() {
             Some(states) => states.state(version).included(),
             None => &[],
@@ -382,8 +382,8 @@ impl Replicas {
     ///
     /// # Panics
     /// The replicas are a recorded history.
-    pub fn set_expiry(&mut self, key: KeyId, version: Version, expires: Time) {
-        self.live_mut().expirations.insert(key, version, expires);
+    pub fn set_expiry(&mut self, key: KeyId, version: Version, expires_at: Time) {
+        self.live_mut().expirations.insert(key, version, expires_at);
     }
 
     /// Forgets the expiry of the version with this number, which no read will return any more.
@@ -409,13 +409,13 @@ impl Replicas {
 pub struct CurrentVersions {
     replica_count: usize,
     /// This many first replicas start with the `initial` versions, and the others with nothing.
-    homes: usize,
+    home_count: usize,
     initial: InitialVersions,
     /// The keys that any replica has received, with their rows in `held`.
-    received: KeyRows,
+    rows: KeyRows,
     /// One version for each of these keys and each replica. The versions of one key are adjacent,
     /// because an operation usually touches several of them.
-    held: Vec<Version>,
+    versions: Vec<Version>,
     rule: JoinRule,
     /// If replicas merge: the last write that each has coordinated for each key.
     last_coordinated: FxHashMap<(ReplicaIx, KeyId), Version>,
@@ -426,10 +426,10 @@ pub struct CurrentVersions {
 
 impl CurrentVersions {
     #[inline]
-    fn held(&self, replica: ReplicaIx, key: KeyId) -> Version {
-        match self.received.get(key) {
-            Some(row) => self.held[row * self.replica_count + replica.index()],
-            None if replica.index() < self.homes => self.initial.of(key),
+    fn stored_version(&self, replica: ReplicaIx, key: KeyId) -> Version {
+        match self.rows.get(key) {
+            Some(row) => self.versions[row * self.replica_count + replica.index()],
+            None if replica.index() < self.home_count => self.initial.get(key),
             None => Version::NONE,
         }
     }
@@ -437,23 +437,27 @@ impl CurrentVersions {
     /// The position of a version in `held`. Adds a row if the key has none.
     #[inline]
     fn slot(&mut self, replica: ReplicaIx, key: KeyId) -> usize {
-        let row = self.received.get(key).unwrap_or_else(|| {
-            let start = self.held.len();
-            self.held.resize(start + self.homes, self.initial.of(key));
-            self.held.resize(start + self.replica_count, Version::NONE);
-            self.received.add(key)
+        let row = self.rows.get(key).unwrap_or_else(|| {
+            let start = self.versions.len();
+            self.versions
+                .resize(start + self.home_count, self.initial.get(key));
+            self.versions
+                .resize(start + self.replica_count, Version::NONE);
+            self.rows.insert(key)
         });
         row * self.replica_count + replica.index()
     }
 
     /// Tells whether a replica has a version of a key, or one that replaces it.
-    fn holdings_of(&self, replica: ReplicaIx) -> impl Fn(KeyId, Version) -> bool {
+    fn has_version_fn(&self, replica: ReplicaIx) -> impl Fn(KeyId, Version) -> bool {
         move |key, version| {
-            let held = self.held(replica, key);
+            let stored = self.stored_version(replica, key);
             match &self.rule {
-                JoinRule::Newest => held >= version,
-                JoinRule::LastAccepted(order) => order.last_of(key, held, version) == held,
-                JoinRule::Merge(states) => states.covers(held, version),
+                JoinRule::Newest => stored >= version,
+                JoinRule::LastAccepted(order) => {
+                    order.last_accepted(key, stored, version) == stored
+                }
+                JoinRule::Merge(states) => states.covers(stored, version),
             }
         }
     }
@@ -478,7 +482,7 @@ impl JoinRule {
             _ if a == Version::NONE => b,
             _ if b == Version::NONE => a,
             JoinRule::Newest => a.max(b),
-            JoinRule::LastAccepted(order) => order.last_of(key, a, b),
+            JoinRule::LastAccepted(order) => order.last_accepted(key, a, b),
             JoinRule::Merge(states) => states.join(key, a, b),
         }
     }
@@ -502,7 +506,7 @@ impl AcceptanceOrder {
     }
 
     /// The version that was accepted last; `a` if neither was accepted.
-    fn last_of(&self, key: KeyId, a: Version, b: Version) -> Version {
+    fn last_accepted(&self, key: KeyId, a: Version, b: Version) -> Version {
         if self.position(key, a) >= self.position(key, b) {
             a
         } else {

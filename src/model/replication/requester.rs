@@ -33,13 +33,13 @@ pub enum StrongRead {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Target {
     /// The one that the policy chooses.
-    Usual,
+    Default,
     /// The leader, also if another replica has become the leader since.
     Leader,
     /// A majority of the key's replicas, through the usual coordinator.
     Majority,
     /// The one to which the request was sent on. It does not pass the request on again.
-    Fixed,
+    Pinned,
 }
 
 impl Requester {
@@ -49,13 +49,13 @@ impl Requester {
         Requester {
             location,
             rng_stream,
-            target: Target::Usual,
+            target: Target::Default,
         }
     }
 
     /// The same requester, as if it were at another location.
     #[inline]
-    pub(super) const fn moved_to(mut self, location: LocationIx) -> Requester {
+    pub(super) const fn with_location(mut self, location: LocationIx) -> Requester {
         self.location = location;
         self
     }
@@ -67,9 +67,9 @@ impl Requester {
         mut destinations: impl Iterator<Item = Destination> + Clone,
     ) -> Destination {
         let count = destinations.clone().count() as u16;
-        let mut position = 0;
+        let mut index = 0;
         if count > 1 {
-            position = self
+            index = self
                 .rng_stream
                 .named("destination")
                 .rng()
@@ -77,7 +77,7 @@ impl Requester {
         }
 
         destinations
-            .nth(usize::from(position))
+            .nth(usize::from(index))
             .expect("each request has a destination")
     }
 }

@@ -4,26 +4,26 @@
 //! observers all follow its [`Route`]. Checks and formulas, which have no request at hand, use
 //! [`Policy::possible_routes`].
 //!
-//! A request is routed when it is sent, and its [`Exchange`] carries the choice. It reaches another
-//! replica only by a message: it is sent anew ([`Route::renewed`]), a coordinator that cannot serve
+//! A request is routed when it is sent, and its [`ReplicaOp`] carries the choice. It reaches another
+//! replica only by a message: it is sent anew ([`Route::for_retry`]), a coordinator that cannot serve
 //! it passes it on ([`Route::forwarded`]), or a replica sends it back ([`Route::redirected_to`]).
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream};
 
 use super::candidates::Candidates;
-use super::exchange::{Exchange, ExchangeKind};
+use super::capabilities::ReplicationScope;
 use super::placement::Placement;
 use super::policy::Policy;
 use super::read_plan::ReadPlan;
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::{Destination, Requester, StrongRead, Target};
-use super::traits::Copies;
 
 /// Where one request goes, as long as the placement stays the same.
 #[derive(Clone, Copy, Debug)]
 pub struct Route<'a> {
     policy: &'a Policy,
     placement: &'a Placement,
-    kind: ExchangeKind,
+    kind: ReplicaOpKind,
     key: KeyId,
     requester: Requester,
     destination: Destination,
@@ -36,7 +36,7 @@ pub struct PossibleRoute<'a> {
     pub route: Route<'a>,
     /// The share of the requests that take it. The shares of a location add up to 1. If the route
     /// depends on the key, this is the share of the keys.
-    pub share: f64,
+    pub fraction: f64,
 }
 
 impl Policy {
@@ -44,7 +44,7 @@ impl Policy {
     #[inline]
     pub fn route<'a>(
         &'a self,
-        kind: ExchangeKind,
+        kind: ReplicaOpKind,
         key: KeyId,
         requester: Requester,
         placement: &'a Placement,
@@ -61,16 +61,20 @@ impl Policy {
 
     /// The route that an exchange has taken. Nothing is chosen again.
     #[inline]
-    pub fn route_of<'a>(&'a self, exchange: &Exchange, placement: &'a Placement) -> Route<'a> {
+    pub fn current_route<'a>(
+        &'a self,
+        replica_op: &ReplicaOp,
+        placement: &'a Placement,
+    ) -> Route<'a> {
         Route {
             policy: self,
             placement,
-            kind: exchange.kind,
-            key: exchange.key,
-            requester: exchange.requester(),
+            kind: replica_op.kind,
+            key: replica_op.key,
+            requester: replica_op.requester(),
             destination: Destination {
-                coordinator: exchange.coordinator,
-                replica: exchange.replica,
+                coordinator: replica_op.coordinator,
+                replica: replica_op.replica,
             },
         }
     }
@@ -79,27 +83,30 @@ impl Policy {
     /// about the way from a location, such as its delays, must keep it for each of these routes.
     pub fn possible_routes<'a>(
         &'a self,
-        kind: ExchangeKind,
+        kind: ReplicaOpKind,
         location: LocationIx,
         placement: &'a Placement,
     ) -> Vec<PossibleRoute<'a>> {
         let requester = Requester::new(location, RngStream::for_trial(0, 0));
-        let any_route = self.route(kind, KeyId(0), requester, placement);
+        let template = self.route(kind, KeyId(0), requester, placement);
 
-        match &self.traits.copies {
-            Copies::AtHome(homes) => {
-                return any_route.to_each_replica(&homes.shares(placement.count()));
+        match &self.capabilities.copies {
+            ReplicationScope::AtHome(homes) => {
+                return template.weighted_routes(&homes.key_fractions(placement.count()));
             }
-            Copies::Everywhere | Copies::Except(_) | Copies::Sloppy(_) | Copies::Ring(_) => {}
+            ReplicationScope::Everywhere
+            | ReplicationScope::Except(_)
+            | ReplicationScope::Sloppy(_)
+            | ReplicationScope::Ring(_) => {}
         }
 
         let mut routes = Vec::new();
-        any_route.for_each_alternative(|route| routes.push(route));
+        template.for_each_alternative(|route| routes.push(route));
 
-        let share = 1.0 / routes.len() as f64;
+        let fraction = 1.0 / routes.len() as f64;
         routes
             .into_iter()
-            .map(|route| PossibleRoute { route, share })
+            .map(|route| PossibleRoute { route, fraction })
             .collect()
     }
 }
@@ -121,12 +128,12 @@ impl<'a> Route<'a> {
     /// In a sloppy quorum, these are the home replicas rather than their stand-ins. Returns the
     /// number of responses that the read waits for, 1 or more.
     #[inline]
-    pub fn for_each_asked(&self, mut ask: impl FnMut(ReplicaIx)) -> u16 {
-        let read = self.exchange();
-        match &self.policy.traits.reads {
-            ReadPlan::FirstOf(plan) => plan.for_each_asked(&read, self.placement, ask),
+    pub fn for_each_queried(&self, mut visit: impl FnMut(ReplicaIx)) -> u16 {
+        let read = self.replica_op();
+        match &self.policy.capabilities.reads {
+            ReadPlan::FirstOf(plan) => plan.for_each_queried(&read, self.placement, visit),
             ReadPlan::Local | ReadPlan::Steps(_) => {
-                ask(read.serving_replica());
+                visit(read.serving_replica());
                 1
             }
         }
@@ -136,8 +143,8 @@ impl<'a> Route<'a> {
     /// including ties, hedged requests and stand-ins. Each read stays within one element, such as a
     /// region. [`Route::for_each_alternative`] lists the other destinations.
     pub fn candidates(&self) -> Vec<Candidates> {
-        let read = self.exchange();
-        match &self.policy.traits.reads {
+        let read = self.replica_op();
+        match &self.policy.capabilities.reads {
             ReadPlan::FirstOf(plan) => plan.candidates(&read, self.placement),
             ReadPlan::Local | ReadPlan::Steps(_) => {
                 vec![Candidates::exactly(vec![read.serving_replica()], 1)]
@@ -149,16 +156,21 @@ impl<'a> Route<'a> {
     #[inline]
     pub fn for_each_alternative(self, mut visit: impl FnMut(Route<'a>)) {
         let from = self.requester.location;
-        self.policy
-            .for_each_destination(self.kind, self.key, from, self.placement, |to| {
-                visit(self.to(to));
-            });
+        self.policy.for_each_destination(
+            self.kind,
+            self.key,
+            from,
+            self.placement,
+            |destination| {
+                visit(self.with_destination(destination));
+            },
+        );
     }
 
     /// The replicas that a read asks, in the coordinator's order of preference.
-    pub fn asked_by_preference(&self) -> Vec<ReplicaIx> {
+    pub fn queried_by_preference(&self) -> Vec<ReplicaIx> {
         let mut replicas = Vec::new();
-        self.for_each_asked(|replica| replicas.push(replica));
+        self.for_each_queried(|replica| replicas.push(replica));
 
         replicas.sort_by_key(|&replica| self.placement.rank(self.coordinator(), replica));
         replicas
@@ -167,8 +179,8 @@ impl<'a> Route<'a> {
     /// A new exchange on this route, before any message. The caller sets `begun`, and the `version`
     /// of a write.
     #[inline]
-    pub fn exchange(&self) -> Exchange {
-        Exchange::new(self.key, self.kind, self.requester, self.destination)
+    pub fn replica_op(&self) -> ReplicaOp {
+        ReplicaOp::new(self.key, self.kind, self.requester, self.destination)
     }
 
     /// The route of another request that goes to the same coordinator and serving replica. Which
@@ -183,13 +195,16 @@ impl<'a> Route<'a> {
 
     /// The route of the same request if its requester sends it again now.
     #[must_use]
-    pub fn renewed(self) -> Route<'a> {
+    pub fn for_retry(self) -> Route<'a> {
         match self.requester.target {
             Target::Leader => self.via_leader(),
-            Target::Majority => self.to(self.destination_from(self.requester.location)),
-            Target::Usual | Target::Fixed => {
+            Target::Majority => {
+                self.with_destination(self.destination_from(self.requester.location))
+            }
+            Target::Default | Target::Pinned => {
                 let destination = self.destination_from(self.requester.location);
-                self.to(destination).with_target(Target::Usual)
+                self.with_destination(destination)
+                    .with_target(Target::Default)
             }
         }
     }
@@ -198,29 +213,29 @@ impl<'a> Route<'a> {
     pub fn forwarded(self) -> Option<Route<'a>> {
         let here = self.coordinator();
         // Only a leader may accept a write, even if the requester has not learnt of its successor.
-        let is_write_in_split =
-            self.kind == ExchangeKind::Write && !self.placement.believed_leaders.is_empty();
+        let is_partitioned_write =
+            self.kind == ReplicaOpKind::Write && !self.placement.believed_leaders.is_empty();
         match self.requester.target {
             Target::Majority => {}
-            Target::Usual if !is_write_in_split => {}
-            Target::Usual | Target::Leader => {
-                return Some(self.via_leader_for(here)).filter(|new| new.coordinator() != here);
+            Target::Default if !is_partitioned_write => {}
+            Target::Default | Target::Leader => {
+                return Some(self.via_leader_for(here)).filter(|route| route.coordinator() != here);
             }
-            Target::Fixed => return None,
+            Target::Pinned => return None,
         }
 
         if self.is_possible_from(here) {
             return None;
         }
         if !self.is_possible_from(self.requester.location) {
-            return Some(self.renewed());
+            return Some(self.for_retry());
         }
 
         // The requester knows no better replica, but one that cannot serve may know one.
         let replica = self.serving_replica()?;
-        let better = self.to(self.destination_from(here));
+        let alternative = self.with_destination(self.destination_from(here));
         if self.placement.is_known_down(here, replica) {
-            Some(better.with_target(Target::Fixed))
+            Some(alternative.with_target(Target::Pinned))
         } else {
             None
         }
@@ -241,12 +256,13 @@ impl<'a> Route<'a> {
             Some(_) => Destination::replica(replica, self.placement),
             None => Destination::coordinator(self.placement.at[replica]),
         };
-        self.to(destination).with_target(Target::Fixed)
+        self.with_destination(destination)
+            .with_target(Target::Pinned)
     }
 
     /// The route of a read that needs a fresher version than usual.
     #[must_use]
-    pub fn strengthened(self, read: StrongRead) -> Route<'a> {
+    pub fn upgraded(self, read: StrongRead) -> Route<'a> {
         match read {
             StrongRead::Primary => self.via_leader(),
             StrongRead::Quorum => self.with_target(Target::Majority),
@@ -265,17 +281,17 @@ impl<'a> Route<'a> {
             return self;
         };
 
-        self.to(Destination::replica(leader, self.placement))
+        self.with_destination(Destination::replica(leader, self.placement))
             .with_target(Target::Leader)
     }
 
     /// Whether a read can be served by `replica`. A witness, for example, serves none.
     pub fn can_redirect_to(self, replica: ReplicaIx) -> bool {
         let location = self.placement.at[replica];
-        let there = self.to(Destination::replica(replica, self.placement));
+        let redirect = self.with_destination(Destination::replica(replica, self.placement));
 
         // With `random-backup`, the primary is no destination, but it is the last resort.
-        there.is_possible_from(location)
+        redirect.is_possible_from(location)
             || self
                 .policy
                 .leader_for(self.requester.location, self.placement)
@@ -283,12 +299,12 @@ impl<'a> Route<'a> {
     }
 
     /// The routes to the replicas that have these shares of the requests, unless a share is 0.
-    fn to_each_replica(self, shares: &[f64]) -> Vec<PossibleRoute<'a>> {
+    fn weighted_routes(self, fractions: &[f64]) -> Vec<PossibleRoute<'a>> {
         let mut routes = Vec::new();
-        for (replica, &share) in self.placement.replicas().zip(shares) {
-            if share > 0.0 {
-                let route = self.to(Destination::replica(replica, self.placement));
-                routes.push(PossibleRoute { route, share });
+        for (replica, &fraction) in self.placement.replicas().zip(fractions) {
+            if fraction > 0.0 {
+                let route = self.with_destination(Destination::replica(replica, self.placement));
+                routes.push(PossibleRoute { route, fraction });
             }
         }
         routes
@@ -296,7 +312,7 @@ impl<'a> Route<'a> {
 
     /// Where the request would go if it were sent from `location`.
     fn destination_from(&self, location: LocationIx) -> Destination {
-        let requester = self.requester.moved_to(location);
+        let requester = self.requester.with_location(location);
         self.policy
             .destination(self.kind, self.key, requester, self.placement)
     }
@@ -322,7 +338,7 @@ impl<'a> Route<'a> {
     }
 
     #[inline]
-    fn to(self, destination: Destination) -> Route<'a> {
+    fn with_destination(self, destination: Destination) -> Route<'a> {
         Route {
             destination,
             ..self
@@ -330,7 +346,7 @@ impl<'a> Route<'a> {
     }
 }
 
-impl Exchange {
+impl ReplicaOp {
     /// Moves the exchange to another route of the same request.
     #[inline]
     pub fn reroute(&mut self, route: Route) {

@@ -18,7 +18,7 @@ impl SelectionSampler {
     /// Decides whether the next candidate is chosen. Always draws one random number, even if the
     /// answer is certain.
     #[inline]
-    pub(super) fn chooses_next(&mut self, rng: &mut Rng) -> bool {
+    pub(super) fn accept_next(&mut self, rng: &mut Rng) -> bool {
         let is_chosen = rng.random_range(0..self.remaining) < self.needed;
 
         self.remaining -= 1;

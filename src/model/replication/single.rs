@@ -6,16 +6,16 @@ use serde::Deserialize;
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
 
+use super::capabilities::{Capabilities, Propagation, Recovery, ReplicationScope, Writer};
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
-use super::exchange::{Exchange, ExchangeKind};
 use super::key_homes::{KeyHomes, KeyOrigins};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::ReadPlan;
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
-use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// A single copy of each key.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -31,17 +31,17 @@ pub struct SingleSpec {
 
 /// The policy of a namespace that has one copy of each key.
 #[derive(Clone, Debug)]
-pub struct Single {
+pub struct SingleCopy {
     /// `None` if the namespace has only one replica.
     homes: Option<KeyHomes>,
 }
 
-impl Single {
+impl SingleCopy {
     pub(super) fn new(
         spec: &SingleSpec,
         placement: &Placement,
         key_origins: &dyn Fn() -> KeyOrigins,
-    ) -> Result<Single, ConfigError> {
+    ) -> Result<SingleCopy, ConfigError> {
         let count = placement.count();
         if count != 1 && !spec.per_key {
             let problem = format!(
@@ -50,28 +50,28 @@ impl Single {
             return Err(ConfigError::for_policy(problem));
         }
 
-        Ok(Single {
+        Ok(SingleCopy {
             homes: (count != 1).then(|| KeyHomes::new(&key_origins(), placement)),
         })
     }
 
     /// The replica that has a key.
     #[inline]
-    fn home_of(&self, key: KeyId) -> ReplicaIx {
+    fn home_replica(&self, key: KeyId) -> ReplicaIx {
         match &self.homes {
-            Some(homes) => homes.of(key),
+            Some(homes) => homes.replica_for(key),
             None => ReplicaIx(0),
         }
     }
 }
 
-impl Protocol for Single {
-    fn traits(&self) -> Traits {
-        Traits {
+impl Protocol for SingleCopy {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
             copies: self
                 .homes
                 .clone()
-                .map_or(Copies::Everywhere, Copies::AtHome),
+                .map_or(ReplicationScope::Everywhere, ReplicationScope::AtHome),
             writer: Writer::Owner,
             propagation: Propagation::None,
             recovery: Recovery::Repair {
@@ -86,19 +86,19 @@ impl Protocol for Single {
     #[inline]
     fn destinations(
         &self,
-        _: ExchangeKind,
+        _: ReplicaOpKind,
         key: KeyId,
         _: LocationIx,
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone {
-        std::iter::once(Destination::replica(self.home_of(key), placement))
+        std::iter::once(Destination::replica(self.home_replica(key), placement))
     }
 
-    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn begin(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         context.write_locally(write.serving_replica(), write);
     }
 
-    fn receive(&self, _: Participant, _: Message, _: &mut Exchange, _: &mut PolicyContext) {
+    fn receive(&self, _: Participant, _: Message, _: &mut ReplicaOp, _: &mut PolicyContext) {
         // Every exchange ends in `begin`, so no message arrives.
     }
 }

@@ -7,7 +7,7 @@ use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, Probability, ReplicaIx, RngStream};
 
 use super::config::ConfigError;
-use super::exchange::Exchange;
+use super::replica_op::ReplicaOp;
 use super::replica_set::ReplicaSet;
 
 /// Stores that a read contacts.
@@ -75,30 +75,33 @@ impl Repair {
     }
 
     /// The time within which all but about one of this many `missed` writes are repaired.
-    pub(super) fn time_to_repair(&self, missed: f64) -> Duration {
-        let by_queue = self.after.as_ref().map(|after| after.rare(missed));
-        let delays = by_queue.into_iter().chain(self.crawler);
+    pub(super) fn time_to_repair(&self, missed_writes: f64) -> Duration {
+        let queue_delay = self
+            .after
+            .as_ref()
+            .map(|after| after.tail_bound(missed_writes));
+        let delays = queue_delay.into_iter().chain(self.crawler);
         delays.min().unwrap_or(Duration::MAX)
     }
 
     /// Whether reads, and no queue, usually repair the writes that a store has missed.
-    pub(super) fn relies_on_reads(&self) -> bool {
+    pub(super) fn relies_on_read_repair(&self) -> bool {
         self.by_reads && self.after.is_none()
     }
 
     /// Draws whether a store misses a write. The same write and store always give the same answer.
-    pub(super) fn is_missed(&self, write: &Exchange, store: ReplicaIx) -> bool {
+    pub(super) fn is_missed(&self, write: &ReplicaOp, store: ReplicaIx) -> bool {
         self.missed.occurs(store_stream(write, store).bits())
     }
 
     /// Draws the time after which the retry queue delivers a missed write; `None` without a queue.
-    pub(super) fn queue_delay(&self, write: &Exchange, store: ReplicaIx) -> Option<Duration> {
+    pub(super) fn queue_delay(&self, write: &ReplicaOp, store: ReplicaIx) -> Option<Duration> {
         let after = self.after.as_ref()?;
-        Some(after.first_of(store_stream(write, store)))
+        Some(after.sample_once(store_stream(write, store)))
     }
 }
 
 /// The random stream for what happens to one write at one store.
-pub(super) fn store_stream(write: &Exchange, store: ReplicaIx) -> RngStream {
+pub(super) fn store_stream(write: &ReplicaOp, store: ReplicaIx) -> RngStream {
     write.rng_stream.substream(u64::from(store.0))
 }

@@ -8,20 +8,20 @@ use serde::Deserialize;
 
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, RngStream, Time};
 
+use super::capabilities::{Capabilities, Propagation, Recovery, ReplicationScope, Writer};
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
-use super::exchange::{Exchange, ExchangeKind};
-use super::first_of::{Asked, FirstOf};
+use super::first_responses::{FirstResponses, ReadTargets};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
 use super::placement::Placement;
-use super::pool::{ReplicaPool, Selection};
+use super::pool::{ReplicaChoice, ReplicaPool};
 use super::protocol::Protocol;
 use super::quorum::{ReadRepair, ReadsTo};
 use super::read_plan::ReadPlan;
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
 use super::store_repair::{Repair, StoreRead};
-use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// Central stores; the namespace's replicas are the stores.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -54,7 +54,7 @@ pub enum Ack {
 pub struct Stores {
     count: u16,
     /// The number of acknowledgments that a write waits for.
-    needed_acks: u16,
+    required_acks: u16,
     read: StoreRead,
     repair: Option<Repair>,
 }
@@ -62,7 +62,7 @@ pub struct Stores {
 impl Stores {
     pub(super) fn new(spec: &StoresSpec, placement: &Placement) -> Result<Stores, ConfigError> {
         let count = placement.count();
-        let needed_acks = match spec.ack {
+        let required_acks = match spec.ack {
             Ack::First => 1,
             Ack::All => count,
             Ack::K(k) if (1..=count).contains(&k) => k,
@@ -79,7 +79,7 @@ impl Stores {
 
         Ok(Stores {
             count,
-            needed_acks,
+            required_acks,
             read: spec.read,
             repair: spec.repair.clone(),
         })
@@ -91,14 +91,14 @@ impl Stores {
             StoreRead::Race => ReadsTo::All,
             StoreRead::Nearest => ReadsTo::Nearest,
         };
-        let asked = Asked::Pool {
+        let targets = ReadTargets::Pool {
             pool: ReplicaPool::all(self.count),
-            selection: Selection {
+            selection: ReplicaChoice {
                 reads_to,
                 needed: 1,
             },
             hedge: None,
-            write_quorum: self.needed_acks,
+            write_quorum: self.required_acks,
         };
         let repair = if self.repair.as_ref().is_some_and(|repair| repair.by_reads) {
             ReadRepair::Asynchronous
@@ -106,12 +106,12 @@ impl Stores {
             ReadRepair::None
         };
 
-        ReadPlan::FirstOf(FirstOf { asked, repair })
+        ReadPlan::FirstOf(FirstResponses { targets, repair })
     }
 
     /// Sends a write to all stores. If a store misses the write, the model sends no separate
     /// repair: it delays the original message until the time of the repair.
-    fn write(&self, write: &Exchange, context: &mut PolicyContext) {
+    fn write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         for store in context.placement.replicas() {
             let extra_delay = self.repair_delay(write, store, context);
             context.effects.push(Effect::Send {
@@ -128,7 +128,7 @@ impl Stores {
     /// starts now. Zero if the store does not miss the write.
     fn repair_delay(
         &self,
-        write: &Exchange,
+        write: &ReplicaOp,
         store: ReplicaIx,
         context: &PolicyContext,
     ) -> Duration {
@@ -139,13 +139,13 @@ impl Stores {
             return Duration::ZERO;
         }
 
-        let by_queue = repair.queue_delay(write, store);
-        let by_crawler = repair
-            .crawler
-            .map(|every| time_to_next_visit(write.key, every, context.now, context.rng_stream));
+        let queue_delay = repair.queue_delay(write, store);
+        let crawler_delay = repair.crawler.map(|interval| {
+            time_to_next_visit(write.key, interval, context.now, context.rng_stream)
+        });
 
-        match (by_queue, by_crawler) {
-            (Some(by_queue), Some(by_crawler)) => by_queue.min(by_crawler),
+        match (queue_delay, crawler_delay) {
+            (Some(queue_delay), Some(crawler_delay)) => queue_delay.min(crawler_delay),
             (Some(delay), None) | (None, Some(delay)) => delay,
             (None, None) => unreachable!("`Repair::check` requires a queue or a crawler"),
         }
@@ -161,29 +161,29 @@ impl Stores {
 
     pub(super) fn compute_isolated_write(
         &self,
-        exchange: &Exchange,
+        replica_op: &ReplicaOp,
         placement: &Placement,
         write: &mut IsolatedWrite,
         mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
-        write.begin();
+        write.start();
 
         for store in placement.replicas() {
             let delay = match &self.repair {
-                Some(repair) if repair.is_missed(exchange, store) => repair
-                    .queue_delay(exchange, store)
+                Some(repair) if repair.is_missed(replica_op, store) => repair
+                    .queue_delay(replica_op, store)
                     .expect("an isolable policy has no crawler, so it has a retry queue"),
                 _ => Duration::ZERO,
             };
             write.store(store, round_trip(store).delayed_by(delay));
         }
 
-        write.commit(self.needed_acks);
+        write.commit(self.required_acks);
     }
 }
 
 impl Protocol for Stores {
-    fn traits(&self) -> Traits {
+    fn capabilities(&self) -> Capabilities {
         let propagation = match &self.repair {
             Some(repair) => Propagation::Lossy(repair.clone()),
             None => Propagation::Direct {
@@ -192,20 +192,20 @@ impl Protocol for Stores {
             },
         };
 
-        Traits {
-            copies: Copies::Everywhere,
+        Capabilities {
+            copies: ReplicationScope::Everywhere,
             writer: Writer::Coordinator { merges: false },
             propagation,
             recovery: Recovery::CatchUp,
             reads: self.read_plan(),
-            reads_are_fresh: self.needed_acks == self.count && self.repair.is_none(),
+            reads_are_fresh: self.required_acks == self.count && self.repair.is_none(),
         }
     }
 
     #[inline]
     fn destinations(
         &self,
-        _: ExchangeKind,
+        _: ReplicaOpKind,
         _: KeyId,
         from: LocationIx,
         _: &Placement,
@@ -213,7 +213,7 @@ impl Protocol for Stores {
         std::iter::once(Destination::coordinator(from))
     }
 
-    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn begin(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         self.write(write, context);
     }
 
@@ -221,13 +221,13 @@ impl Protocol for Stores {
         &self,
         at: Participant,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         if let Participant::Replica(store) = at {
-            context.serve(store, message, exchange);
+            context.serve(store, message, replica_op);
         } else if let Message::Stored { .. } = message {
-            context.count_acknowledgment(exchange, self.needed_acks);
+            context.count_acknowledgment(replica_op, self.required_acks);
         }
     }
 }
@@ -235,16 +235,16 @@ impl Protocol for Stores {
 /// The time until the crawler visits a key. Each key has its own fixed phase within the interval.
 fn time_to_next_visit(
     key: KeyId,
-    every: Duration,
+    interval: Duration,
     now: Time,
     namespace_stream: RngStream,
 ) -> Duration {
     let stream = namespace_stream
         .named("crawler")
         .substream(u64::from(key.0));
-    let phase = Duration::from_nanos(stream.rng().random_range(0..every.as_nanos()));
+    let phase = Duration::from_nanos(stream.rng().random_range(0..interval.as_nanos()));
 
     // Visits are at `phase` + k × `every`. On a clock that is `phase` behind, they are at the
     // starts of periods.
-    now.earlier_by(phase).next_period(every).begins_in
+    now.earlier_by(phase).next_period(interval).starts_in
 }

@@ -103,7 +103,7 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for ServiceVisitor<T> {
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<ServiceSpec<T>, A::Error> {
         let map = PeekedMap::new(map)?;
-        let is_distribution = map.first_key().is_some_and(Dist::<Duration>::has_key);
+        let is_distribution = map.first_key().is_some_and(Dist::<Duration>::is_dist_key);
 
         let table = MapAccessDeserializer::new(map);
         if is_distribution {
@@ -161,13 +161,15 @@ pub struct ServiceTimes([Option<Dist<Duration>>; ServiceKind::ALL.len()]);
 
 impl ServiceTimes {
     /// The times that a function returns for each kind of work.
-    pub fn from_fn<'a>(time: impl Fn(ServiceKind) -> Option<&'a Dist<Duration>>) -> ServiceTimes {
-        ServiceTimes(ServiceKind::ALL.map(|kind| time(kind).cloned()))
+    pub fn from_fn<'a>(
+        time_for: impl Fn(ServiceKind) -> Option<&'a Dist<Duration>>,
+    ) -> ServiceTimes {
+        ServiceTimes(ServiceKind::ALL.map(|kind| time_for(kind).cloned()))
     }
 
     /// The service time of one piece of work; `None` if it takes no time.
     #[inline]
-    pub fn of(&self, kind: ServiceKind) -> Option<&Dist<Duration>> {
+    pub fn get(&self, kind: ServiceKind) -> Option<&Dist<Duration>> {
         self.0[kind as usize].as_ref()
     }
 
@@ -179,7 +181,7 @@ impl ServiceTimes {
     /// These times, and those of `fallback` for the other kinds of work.
     #[must_use]
     pub fn or(&self, fallback: &ServiceTimes) -> ServiceTimes {
-        ServiceTimes::from_fn(|kind| self.of(kind).or(fallback.of(kind)))
+        ServiceTimes::from_fn(|kind| self.get(kind).or(fallback.get(kind)))
     }
 }
 
@@ -187,7 +189,7 @@ impl ServiceTimes {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum StationOwner {
     /// That of all namespaces at its location.
-    Site,
+    Location,
     /// That of one part of one namespace.
     Namespace(NamespaceIx, ServerRole),
 }
@@ -238,12 +240,12 @@ impl Stall {
             work >= NEGLIGIBLE_WORK * total_work
         });
 
-        let effect = |point: &PointMass| point.probability * point.value.powi(moment);
-        let mut remaining = points.iter().map(effect).sum::<f64>() / 2.0;
+        let contribution = |point: &PointMass| point.probability * point.value.powi(moment);
+        let mut remaining = points.iter().map(contribution).sum::<f64>() / 2.0;
         let mut probability = 0.0;
         let median = points.iter().find(|point| {
             probability += point.probability;
-            remaining -= effect(point);
+            remaining -= contribution(point);
             remaining < 0.0
         })?;
         (probability < MAX_PROBABILITY).then(|| Stall {
@@ -268,7 +270,7 @@ impl StationSpec {
         let moment = if is_small { 2 } else { 1 };
         ServiceKind::ALL
             .into_iter()
-            .filter_map(|kind| Stall::find(kind, self.service.of(kind)?, moment))
+            .filter_map(|kind| Stall::find(kind, self.service.get(kind)?, moment))
             // Of equally rare ones, this picks the first and most frequent kind of work.
             .min_by(|a, b| b.requests.total_cmp(&a.requests))
     }
@@ -285,7 +287,7 @@ impl StationSpec {
     /// Whether it can do work for a namespace.
     pub fn serves(&self, namespace: NamespaceIx) -> bool {
         match self.owner {
-            StationOwner::Site => true,
+            StationOwner::Location => true,
             StationOwner::Namespace(owner, _) => owner == namespace,
         }
     }
@@ -322,8 +324,8 @@ pub(crate) fn waiting_probability(servers: f64, mean_busy: f64) -> f64 {
         factor -= 1.0;
     }
 
-    let blocked = 1.0 / sum;
-    blocked / (1.0 - mean_busy / servers * (1.0 - blocked))
+    let erlang_b = 1.0 / sum;
+    erlang_b / (1.0 - mean_busy / servers * (1.0 - erlang_b))
 }
 
 #[cfg(test)]
@@ -334,7 +336,7 @@ mod tests {
     /// limit is 1 / (1 + β Φ(β) / φ(β)) with c = a + β √a (Halfin and Whitt, Operations Research
     /// 29, 1981), which is 0.2234 at β = 1.
     #[test]
-    fn waiting_follows_closed_forms() {
+    fn waiting_probability_matches_closed_forms() {
         assert!((waiting_probability(1.0, 0.3) - 0.3).abs() < 1e-12);
         assert!((waiting_probability(2.0, 1.0) - 1.0 / 3.0).abs() < 1e-12);
         assert!((waiting_probability(1_001_000.0, 1e6) - 0.2234).abs() < 1e-3);

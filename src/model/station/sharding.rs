@@ -35,7 +35,7 @@ impl Sharding {
 
     /// Returns the machine that holds a key, counting from zero.
     #[inline]
-    pub fn machine_of(self, key: KeyId) -> u32 {
+    pub fn machine_for(self, key: KeyId) -> u32 {
         /// The multiplier of Fibonacci hashing.
         const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
 
@@ -62,13 +62,13 @@ impl Sharding {
         }
 
         let count = machines.end - machines.start;
-        let held_below = |key: u32| {
+        let owned_keys_below = |key: u32| {
             key / self.machines * count
                 + (key % self.machines)
                     .saturating_sub(machines.start)
                     .min(count)
         };
-        let fraction = f64::from(held_below(keys.end) - held_below(keys.start))
+        let fraction = f64::from(owned_keys_below(keys.end) - owned_keys_below(keys.start))
             / f64::from(keys.end - keys.start);
         fraction * f64::from(self.machines) / f64::from(count)
     }
@@ -79,24 +79,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn relative_load_counts_the_keys_of_each_machine() {
+    fn relative_load_matches_brute_force_count() {
         let sharding = Sharding {
             machines: 7,
             balance: Balance::Ranked,
         };
         for keys in [0..1, 3..5, 5..30, 13..100] {
             for machines in [0..1, 2..4, 4..7] {
-                let held = keys
+                let owned_keys = keys
                     .clone()
-                    .filter(|&key| machines.contains(&sharding.machine_of(KeyId(key))));
-                let expected = 7.0 * held.count() as f64 / (keys.len() * machines.len()) as f64;
+                    .filter(|&key| machines.contains(&sharding.machine_for(KeyId(key))));
+                let expected =
+                    7.0 * owned_keys.count() as f64 / (keys.len() * machines.len()) as f64;
                 assert!((sharding.relative_load(&keys, &machines) - expected).abs() < 1e-12);
             }
         }
     }
 
     #[test]
-    fn every_nth_key_still_uses_all_machines() {
+    fn strided_keys_spread_evenly() {
         let sharding = Sharding {
             machines: 6,
             balance: Balance::Even,
@@ -104,7 +105,7 @@ mod tests {
         for stride in 1..=12 {
             let mut counts = [0; 6];
             for nth in 0..6_000 {
-                counts[sharding.machine_of(KeyId(nth * stride)) as usize] += 1;
+                counts[sharding.machine_for(KeyId(nth * stride)) as usize] += 1;
             }
             assert!(
                 counts.iter().all(|count| (950..1_050).contains(count)),

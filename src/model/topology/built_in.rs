@@ -97,7 +97,7 @@ pub fn edge_cities() -> impl Iterator<Item = &'static BuiltInLocation> {
 }
 
 /// The regions of a cloud provider such as `aws`, in any case; none for other names.
-pub fn regions_of_provider(name: &str) -> impl Iterator<Item = &'static BuiltInLocation> {
+pub fn provider_regions(name: &str) -> impl Iterator<Item = &'static BuiltInLocation> {
     all().filter(move |location| {
         let parts = location.provider_and_region();
         parts.is_some_and(|(provider, _)| provider.eq_ignore_ascii_case(name))
@@ -121,7 +121,7 @@ mod tests {
 
     /// Frankfurt airport is at 50°02′ N, 8°34′ E.
     #[test]
-    fn locations_are_found_by_exact_name() {
+    fn find_requires_exact_name() {
         let fra = find("FRA").expect("an edge city");
         let published = Coordinates::new(50.033, 8.567).expect("on the globe");
         assert!(great_circle_km(fra.coordinates, published) < 5.0);
@@ -139,7 +139,7 @@ mod tests {
 
     /// 344 codes and 108 cloud regions are the lines of the lists in `tools/locations/`.
     #[test]
-    fn the_table_is_complete_and_names_are_unique() {
+    fn table_is_complete_with_unique_names() {
         assert_eq!(edge_cities().count(), 344);
         assert_eq!(names().count(), 344 + 108);
         assert!(names().is_sorted_by(|a, b| a < b));
@@ -152,7 +152,7 @@ mod tests {
     /// Two records of the same city must be close together. Each cloud region below is in the named
     /// city.
     #[test]
-    fn cloud_regions_are_close_to_their_city() {
+    fn cloud_regions_are_near_their_cities() {
         for (cloud, edge) in [
             ("aws:us-east-1", "IAD"),
             ("gcp:asia-northeast1", "NRT"),

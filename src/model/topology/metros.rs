@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use super::built_in::{BuiltInLocation, all, find};
 
 /// The common names of cloud regions that are not named after an edge city.
-const REGION_NAMES: [(&str, &[&str]); 8] = [
+const REGION_ALIASES: [(&str, &[&str]); 8] = [
     ("aws:eu-west-1", &["Ireland"]),
     ("aws:me-south-1", &["Bahrain"]),
     (
@@ -31,7 +31,7 @@ pub struct MetropolitanArea {
     /// Its built-in locations, the main one first.
     pub locations: Vec<&'static BuiltInLocation>,
     /// Population of the urban agglomeration in 2020, in thousands.
-    pub thousands: u32,
+    pub population_thousands: u32,
     /// Whether the population comes from a source other than the United Nations.
     pub is_estimated: bool,
     /// Codes of the area and of further airports, and other names of the city.
@@ -47,7 +47,7 @@ impl MetropolitanArea {
 
         Some(MetropolitanArea {
             locations: codes.split(';').map(find).collect::<Option<_>>()?,
-            thousands: thousands.parse().ok()?,
+            population_thousands: thousands.parse().ok()?,
             is_estimated: !source.starts_with("UN "),
             aliases: aliases
                 .split(';')
@@ -92,7 +92,7 @@ static BY_NAME: LazyLock<BTreeMap<String, Vec<&BuiltInLocation>>> = LazyLock::ne
     // Cities take precedence, so `london` does not mean `ibm:london`.
     let mut regions: BTreeMap<String, Vec<&BuiltInLocation>> = BTreeMap::new();
     for location in all() {
-        for name in region_names(location) {
+        for name in region_aliases(location) {
             regions
                 .entry(name.to_lowercase())
                 .or_default()
@@ -111,10 +111,10 @@ static BY_NAME: LazyLock<BTreeMap<String, Vec<&BuiltInLocation>>> = LazyLock::ne
 });
 
 /// The other names of a cloud region: its name without the provider, and its common names.
-fn region_names(location: &BuiltInLocation) -> Vec<&'static str> {
+fn region_aliases(location: &BuiltInLocation) -> Vec<&'static str> {
     let mut names = Vec::new();
     names.extend(location.provider_and_region().map(|(_, region)| region));
-    for (region, common_names) in REGION_NAMES {
+    for (region, common_names) in REGION_ALIASES {
         if region == location.name {
             names.extend(common_names);
         }
@@ -149,13 +149,13 @@ pub fn locations_named(name: &str) -> Vec<&'static BuiltInLocation> {
 
 /// All names that [`locations_named`] accepts for the location with this code; empty for other
 /// codes.
-pub fn names_of(code: &str) -> Vec<&'static str> {
+pub fn names_for(code: &str) -> Vec<&'static str> {
     let Some(location) = find(code) else {
         return Vec::new();
     };
 
     let mut names = vec![location.name];
-    names.extend(region_names(location));
+    names.extend(region_aliases(location));
     if let Some(area) = metropolitan_area(code) {
         names.push(location.city);
         names.extend(&area.aliases);
@@ -171,8 +171,12 @@ mod tests {
     use super::super::built_in::edge_cities;
     use super::*;
 
-    fn thousands(code: &str) -> f64 {
-        f64::from(metropolitan_area(code).expect("an edge city").thousands)
+    fn population_thousands(code: &str) -> f64 {
+        f64::from(
+            metropolitan_area(code)
+                .expect("an edge city")
+                .population_thousands,
+        )
     }
 
     fn codes_named(name: &str) -> Vec<&'static str> {
@@ -192,7 +196,7 @@ mod tests {
             assert_eq!(areas, 1, "{}", city.name);
         }
 
-        assert!(AREAS.is_sorted_by(|a, b| a.thousands >= b.thousands));
+        assert!(AREAS.is_sorted_by(|a, b| a.population_thousands >= b.population_thousands));
     }
 
     /// The SimpleMaps World Cities Database of 2023 has built-up urban areas for these cities
@@ -206,15 +210,18 @@ mod tests {
             ("NBO", 5_545.0),
             ("MAD", 6_211.0),
         ] {
-            assert!((thousands(code) / published - 1.0).abs() < 0.2, "{code}");
+            assert!(
+                (population_thousands(code) / published - 1.0).abs() < 0.2,
+                "{code}"
+            );
         }
 
-        assert!(thousands("FRA") > 1.5 * 764.0);
+        assert!(population_thousands("FRA") > 1.5 * 764.0);
         assert!(metropolitan_area("aws:us-east-1").is_none());
     }
 
     #[test]
-    fn cities_and_their_codes_name_locations() {
+    fn resolves_city_names_and_codes() {
         for (name, code) in [
             ("NYC", "JFK"),
             ("New York", "JFK"),
@@ -245,22 +252,22 @@ mod tests {
     #[test]
     fn aliases_are_unique() {
         for alias in AREAS.iter().flat_map(|area| &area.aliases) {
-            let found = locations_named(alias);
+            let matches = locations_named(alias);
             assert!(
-                found.len() == 1 && !found[0].name.eq_ignore_ascii_case(alias),
+                matches.len() == 1 && !matches[0].name.eq_ignore_ascii_case(alias),
                 "{alias}"
             );
         }
     }
 
     #[test]
-    fn every_name_of_a_location_leads_to_it() {
+    fn location_names_round_trip() {
         for location in all() {
-            for name in names_of(location.name) {
+            for name in names_for(location.name) {
                 assert!(locations_named(name).contains(&location), "{name}");
             }
         }
 
-        assert_eq!(names_of("LHR")[..3], ["LHR", "London", "LON"]);
+        assert_eq!(names_for("LHR")[..3], ["LHR", "London", "LON"]);
     }
 }

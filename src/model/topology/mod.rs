@@ -5,11 +5,11 @@ mod built_in;
 mod metros;
 mod territories;
 
-pub use built_in::{BuiltInLocation, all, edge_cities, find, names, regions_of_provider};
+pub use built_in::{BuiltInLocation, all, edge_cities, find, names, provider_regions};
 pub use metros::{
-    MetropolitanArea, locations_named, metropolitan_area, metropolitan_areas, names_of,
+    MetropolitanArea, locations_named, metropolitan_area, metropolitan_areas, names_for,
 };
-pub use territories::{Territory, WeightedCity, continent_of, meanings_of_ambiguous};
+pub use territories::{Territory, WeightedCity, ambiguous_meanings, continent_for};
 
 use edgelag_base::LocationIx;
 use edgelag_base::geography::{Area, Coordinates};
@@ -37,8 +37,11 @@ pub struct Location {
 
 impl Location {
     /// Whether it has this name, or is a node of the location in `all` that has it.
-    pub fn is_within(&self, name: &str, all: &[Location]) -> bool {
-        self.name == name || self.parent.is_some_and(|parent| all[parent].name == name)
+    pub fn is_within(&self, name: &str, locations: &[Location]) -> bool {
+        self.name == name
+            || self
+                .parent
+                .is_some_and(|parent| locations[parent].name == name)
     }
 
     /// A built-in location that the scenario calls `spelling`.
@@ -90,7 +93,7 @@ pub fn without_covered_nodes(locations: &[Location], selected: &[LocationIx]) ->
     let is_covered = |at: LocationIx| {
         locations[at]
             .parent
-            .is_some_and(|it| selected.contains(&it))
+            .is_some_and(|parent| selected.contains(&parent))
     };
     selected
         .iter()
@@ -108,12 +111,15 @@ pub fn split_node_name(name: &str) -> Option<(&str, u32)> {
 /// Finds a location or node by any of its names, such as `FRA`, `frankfurt` or `Frankfurt.2`.
 pub fn find_location(locations: &[Location], name: &str) -> Option<LocationIx> {
     let by_canonical_name = |name: &str| {
-        let position = locations.iter().position(|known| known.name == name)?;
+        let position = locations
+            .iter()
+            .position(|location| location.name == name)?;
         Some(LocationIx::from_position(position))
     };
     let by_any_name = |name: &str| {
-        let mut built_in = locations_named(name).into_iter();
-        by_canonical_name(name).or_else(|| built_in.find_map(|it| by_canonical_name(it.name)))
+        let mut candidates = locations_named(name).into_iter();
+        by_canonical_name(name)
+            .or_else(|| candidates.find_map(|candidate| by_canonical_name(candidate.name)))
     };
 
     by_any_name(name).or_else(|| {

@@ -44,7 +44,7 @@ pub struct WeightedCity {
     /// The main location of the city.
     pub location: &'static BuiltInLocation,
     /// Its share of the territory's traffic. The shares of a territory add up to 1.
-    pub share: f64,
+    pub fraction: f64,
 }
 
 /// A row of `countries.csv`.
@@ -109,14 +109,14 @@ impl Territory {
     /// Returns `None` for a name that also means a single location, such as `Singapore` or
     /// `Ireland`, and for an [ambiguous](meanings_of_ambiguous) name.
     pub fn from_name(name: &str) -> Option<&'static Territory> {
-        if !locations_named(name).is_empty() || meanings_of_ambiguous(name).is_some() {
+        if !locations_named(name).is_empty() || ambiguous_meanings(name).is_some() {
             return None;
         }
 
         let name = name.replace('-', " ");
         TERRITORIES.iter().find(|territory| {
             let mut names = territory.names.iter();
-            names.any(|known| known.eq_ignore_ascii_case(&name))
+            names.any(|alias| alias.eq_ignore_ascii_case(&name))
         })
     }
 
@@ -163,7 +163,7 @@ impl Territory {
         for _ in 0..count {
             let selected = candidates[next].location;
             for candidate in &mut candidates {
-                candidate.attach_if_nearer(next, selected);
+                candidate.update_nearest(next, selected);
             }
             next = (0..candidates.len())
                 .max_by(|&a, &b| candidates[a].score().total_cmp(&candidates[b].score()))
@@ -179,7 +179,7 @@ impl Territory {
             .into_iter()
             .map(|(selected, population)| WeightedCity {
                 location: candidates[selected].location,
-                share: population / total,
+                fraction: population / total,
             })
             .collect()
     }
@@ -198,13 +198,13 @@ impl Candidate {
     fn new(area: &MetropolitanArea) -> Candidate {
         Candidate {
             location: area.locations[0],
-            population: f64::from(area.thousands),
+            population: f64::from(area.population_thousands),
             nearest: 0,
             distance_km: f64::INFINITY,
         }
     }
 
-    fn attach_if_nearer(&mut self, index: usize, selected: &BuiltInLocation) {
+    fn update_nearest(&mut self, index: usize, selected: &BuiltInLocation) {
         let distance_km = great_circle_km(self.location.coordinates, selected.coordinates);
         if distance_km < self.distance_km {
             self.nearest = index;
@@ -228,16 +228,16 @@ fn nearest_edge_city(location: &Location) -> Option<&'static BuiltInLocation> {
 ///
 /// # Panics
 /// Its country is missing from `countries.csv`, which a test rules out.
-pub fn continent_of(location: &BuiltInLocation) -> &'static str {
+pub fn continent_for(location: &BuiltInLocation) -> &'static str {
     let mut countries = COUNTRIES.iter();
     let country = countries.find(|country| country.code == location.country);
     country.expect("each country is listed").regions[0]
 }
 
 /// What a name such as `NA` can mean, if it is too ambiguous to accept.
-pub fn meanings_of_ambiguous(name: &str) -> Option<[&'static str; 2]> {
+pub fn ambiguous_meanings(name: &str) -> Option<[&'static str; 2]> {
     let mut entries = AMBIGUOUS_NAMES.into_iter();
-    let (_, meanings) = entries.find(|(known, _)| known.eq_ignore_ascii_case(name))?;
+    let (_, meanings) = entries.find(|(entry_name, _)| entry_name.eq_ignore_ascii_case(name))?;
     Some(meanings)
 }
 
@@ -246,17 +246,17 @@ mod tests {
     use super::super::built_in::all;
     use super::*;
 
-    fn codes(name: &str) -> Vec<&'static str> {
+    fn city_codes(name: &str) -> Vec<&'static str> {
         let cities = Territory::from_name(name).expect(name).cities();
         cities.iter().map(|city| city.location.name).collect()
     }
 
     #[test]
-    fn each_territory_has_a_few_of_its_own_cities_whose_shares_add_up() {
+    fn cities_lie_in_territory_and_fractions_sum_to_one() {
         for territory in TERRITORIES.iter() {
             let name = territory.name();
             let cities = territory.cities();
-            let total: f64 = cities.iter().map(|city| city.share).sum();
+            let total: f64 = cities.iter().map(|city| city.fraction).sum();
 
             assert!((total - 1.0).abs() < 1e-12, "{name}");
             assert!(name == WORLD || cities.len() <= 8, "{name}");
@@ -264,28 +264,28 @@ mod tests {
                 assert!(territory.contains(&city.location.into()), "{name}");
             }
         }
-        assert_eq!(codes("World").len(), 30);
+        assert_eq!(city_codes("World").len(), 30);
     }
 
     /// Japan has fewer than eight edge cities, so each keeps its own population: 37,393 thousand in
     /// Tokyo and 19,165 thousand in Osaka.
     #[test]
-    fn shares_are_proportional_to_population() {
+    fn fractions_are_proportional_to_population() {
         let cities = Territory::from_name("jp").unwrap().cities();
-        assert_eq!(codes("Japan"), ["NRT", "KIX", "FUK", "OKA"]);
-        assert!((cities[0].share / cities[1].share - 37_393.0 / 19_165.0).abs() < 1e-12);
+        assert_eq!(city_codes("Japan"), ["NRT", "KIX", "FUK", "OKA"]);
+        assert!((cities[0].fraction / cities[1].fraction - 37_393.0 / 19_165.0).abs() < 1e-12);
     }
 
     #[test]
     fn continents_are_geographic() {
         for location in all() {
-            assert!(Territory::from_name(continent_of(location)).is_some());
+            assert!(Territory::from_name(continent_for(location)).is_some());
         }
 
         // The network model groups Cairo with Europe, because of its cables.
-        assert_eq!(continent_of(find("CAI").unwrap()), "Africa");
-        assert!(codes("Europe").contains(&"LHR"));
-        assert_eq!(codes("north-america"), codes("North America"));
+        assert_eq!(continent_for(find("CAI").unwrap()), "Africa");
+        assert!(city_codes("Europe").contains(&"LHR"));
+        assert_eq!(city_codes("north-america"), city_codes("North America"));
     }
 
     #[test]

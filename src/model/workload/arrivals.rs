@@ -104,7 +104,7 @@ pub enum ArrivalProcess {
 impl ArrivalProcess {
     /// Mean arrivals per second from the start to the end of the trial. For a closed
     /// loop, this assumes that responses take no time, so it is an upper bound.
-    pub fn per_second(&self, duration: Time) -> f64 {
+    pub fn mean_rate(&self, duration: Time) -> f64 {
         match self {
             ArrivalProcess::Steady(rate) | ArrivalProcess::Replayed(rate) => *rate,
             ArrivalProcess::Every(period) => 1.0 / period.as_secs_f64(),
@@ -133,7 +133,7 @@ impl ArrivalProcess {
         if time <= Time::ZERO {
             return 0.0;
         }
-        self.per_second(time) * time.as_secs_f64()
+        self.mean_rate(time) * time.as_secs_f64()
     }
 
     /// The arrivals that a peak adds to these, so that both together have the multiplied rate.
@@ -141,7 +141,7 @@ impl ArrivalProcess {
     ///
     /// The usual arrivals stay as they are. So cases with and without the peak differ only by the
     /// additional operations.
-    pub fn added_by(&self, peak: &Arc<Peak>) -> Option<ArrivalProcess> {
+    pub fn extra_arrivals(&self, peak: &Arc<Peak>) -> Option<ArrivalProcess> {
         let extra = peak.factor - 1.0;
         let at_full_height = match self {
             ArrivalProcess::Steady(rate) => ArrivalProcess::Steady(extra * rate),
@@ -167,10 +167,10 @@ impl ArrivalProcess {
     }
 
     /// Arrivals per second at an instant. For a trace this is the mean, and for a closed loop an
-    /// upper bound, as in [`ArrivalProcess::per_second`].
+    /// upper bound, as in [`ArrivalProcess::mean_rate`].
     pub fn rate_at(&self, time: Time) -> f64 {
         match self {
-            ArrivalProcess::Daily { rate, day } => rate * day.at(time),
+            ArrivalProcess::Daily { rate, day } => rate * day.factor_at(time),
             ArrivalProcess::Pulses { pulses, rate } => rate * pulses.height_at(time),
             ArrivalProcess::Peak {
                 peak,
@@ -186,7 +186,7 @@ impl ArrivalProcess {
             | ArrivalProcess::Replayed(_)
             | ArrivalProcess::Every(_)
             | ArrivalProcess::Scheduled { .. }
-            | ArrivalProcess::Closed { .. } => self.per_second(time),
+            | ArrivalProcess::Closed { .. } => self.mean_rate(time),
         }
     }
 
@@ -225,13 +225,13 @@ impl ArrivalProcess {
     }
 
     /// Draws the first arrival within `times`; `None` if there is none.
-    pub fn first_arrival(&self, times: Range<Time>, rng_stream: RngStream) -> Option<Time> {
-        if times.is_empty() {
+    pub fn first_arrival(&self, window: Range<Time>, rng_stream: RngStream) -> Option<Time> {
+        if window.is_empty() {
             return None;
         }
 
-        let mut generator = ArrivalGenerator::new(self, rng_stream, times.start, times.end);
-        while generator.next < times.end {
+        let mut generator = ArrivalGenerator::new(self, rng_stream, window.start, window.end);
+        while generator.next < window.end {
             if generator.next_is_arrival {
                 return Some(generator.next);
             }
@@ -277,7 +277,7 @@ impl ArrivalProcess {
     }
 
     /// Whether the rate follows the time of day.
-    pub fn follows_day(&self) -> bool {
+    pub fn has_daily_cycle(&self) -> bool {
         matches!(self, ArrivalProcess::Daily { .. })
     }
 
@@ -305,10 +305,10 @@ impl ArrivalGenerator {
         process: &ArrivalProcess,
         rng_stream: RngStream,
         start: Time,
-        duration: Time,
+        trial_end: Time,
     ) -> ArrivalGenerator {
         let mut generator = ArrivalGenerator {
-            spacing: Spacing::new(process, start, duration),
+            spacing: Spacing::new(process, start, trial_end),
             next: start,
             next_is_arrival: true,
             rng: rng_stream.rng(),
@@ -317,7 +317,7 @@ impl ArrivalGenerator {
         if let Spacing::Periodic(period) = generator.spacing {
             // The phase counts from time zero, so that two generators can continue one schedule.
             let phase = Duration::from_nanos(generator.rng.random_range(0..period.as_nanos()));
-            generator.next = start + start.earlier_by(phase).next_period(period).begins_in;
+            generator.next = start + start.earlier_by(phase).next_period(period).starts_in;
         } else {
             generator.step();
         }
@@ -338,7 +338,7 @@ impl ArrivalGenerator {
     ///
     /// A step finds one arrival or none. An empty result therefore does not mean that the arrivals
     /// have ended; [`ArrivalGenerator::next_time`] shows that.
-    pub fn take_until(&mut self, steps: usize, until: Time, times: &mut Vec<Time>) {
+    pub fn take_until(&mut self, max_steps: usize, until: Time, times: &mut Vec<Time>) {
         times.clear();
 
         if let Spacing::Poisson { mean_gap_nanos } = self.spacing {
@@ -346,7 +346,7 @@ impl ArrivalGenerator {
             // random number generator, so that both stay in registers.
             let mut next = self.next;
             let mut rng = self.rng.clone();
-            while times.len() < steps && next < until {
+            while times.len() < max_steps && next < until {
                 times.push(next);
                 next = next + exponential_gap(mean_gap_nanos, &mut rng);
             }
@@ -355,7 +355,7 @@ impl ArrivalGenerator {
             return;
         }
 
-        for _ in 0..steps {
+        for _ in 0..max_steps {
             if self.next >= until {
                 break;
             }
@@ -389,7 +389,7 @@ enum Spacing {
 }
 
 impl Spacing {
-    fn new(process: &ArrivalProcess, start: Time, duration: Time) -> Spacing {
+    fn new(process: &ArrivalProcess, start: Time, trial_end: Time) -> Spacing {
         match *process {
             ArrivalProcess::Steady(rate) if rate > 0.0 => Spacing::Poisson {
                 mean_gap_nanos: 1e9 / rate,
@@ -400,7 +400,7 @@ impl Spacing {
                 Spacing::Daily(Box::new(DailyArrivals {
                     rate,
                     day,
-                    duration,
+                    trial_end,
                 }))
             }
             ArrivalProcess::Pulses { ref pulses, rate } if rate > 0.0 => {
@@ -410,7 +410,7 @@ impl Spacing {
                 ref peak,
                 ref at_full_height,
             } => Spacing::Peak(Box::new(PeakArrivals {
-                candidates: Spacing::new(at_full_height, start.max(peak.from), duration),
+                candidates: Spacing::new(at_full_height, start.max(peak.from), trial_end),
                 peak: Arc::clone(peak),
             })),
             _ => Spacing::NoArrivals,
@@ -425,7 +425,7 @@ impl Spacing {
             }
             Spacing::Periodic(period) => ArrivalSearch::Found(now + *period),
             Spacing::Daily(daily) => daily.next_after(now, rng),
-            Spacing::Pulsed(pulsed) => ArrivalSearch::Found(pulsed.draw_next(rng)),
+            Spacing::Pulsed(pulsed) => ArrivalSearch::Found(pulsed.sample_next(rng)),
             Spacing::Peak(peak) => peak.next_after(now, rng),
             Spacing::NoArrivals => ArrivalSearch::Never,
         }

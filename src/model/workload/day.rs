@@ -8,13 +8,13 @@ use serde::Deserialize;
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_base::math::{cos, sin};
-use edgelag_base::{Duration, Probability, Problem, Rng, Time};
+use edgelag_base::{Duration, InputError, Probability, Rng, Time};
 
 const HOURS_PER_DAY: usize = 24;
 /// An hour, in seconds.
-const HOUR: f64 = 3_600.0;
+const SECS_PER_HOUR: f64 = 3_600.0;
 /// A day, in seconds.
-const DAY: f64 = HOUR * HOURS_PER_DAY as f64;
+const SECS_PER_DAY: f64 = SECS_PER_HOUR * HOURS_PER_DAY as f64;
 /// The degrees of longitude that the sun passes in an hour.
 const DEGREES_PER_HOUR: f64 = 15.0;
 
@@ -43,7 +43,7 @@ impl DaySpec {
     ///
     /// # Errors
     /// A time of day is 24 hours or more, or the weights are invalid.
-    pub fn check(&self) -> Result<(), Problem> {
+    pub fn check(&self) -> Result<(), InputError> {
         match self {
             DaySpec::Sine { peak, .. } => check_peak(*peak),
             DaySpec::Hourly { weights } => check_hourly_weights(weights),
@@ -51,39 +51,39 @@ impl DaySpec {
     }
 
     /// The variation at this longitude, in degrees east; `None` if the rate is constant.
-    pub fn at(&self, longitude: f64) -> Option<DailyVariation> {
+    pub fn at_longitude(&self, longitude: f64) -> Option<DailyVariation> {
         let curve = match self {
             DaySpec::Sine { peak, night } => DailyCurve::sine(*peak, *night)?,
             DaySpec::Hourly { weights } => DailyCurve::hourly(weights)?,
         };
 
-        let offset_from_utc = longitude / DEGREES_PER_HOUR * HOUR;
-        let local_start = offset_from_utc.rem_euclid(DAY);
+        let offset_from_utc = longitude / DEGREES_PER_HOUR * SECS_PER_HOUR;
+        let local_start = offset_from_utc.rem_euclid(SECS_PER_DAY);
 
         Some(DailyVariation { curve, local_start })
     }
 }
 
-fn check_peak(time: Duration) -> Result<(), Problem> {
-    if time.as_secs_f64() >= DAY {
-        return Err(Problem::new(format!(
+fn check_peak(time: Duration) -> Result<(), InputError> {
+    if time.as_secs_f64() >= SECS_PER_DAY {
+        return Err(InputError::new(format!(
             "`peak` is {time}; a time of day must be less than 24h"
         )));
     }
     Ok(())
 }
 
-fn check_hourly_weights(weights: &[f64]) -> Result<(), Problem> {
+fn check_hourly_weights(weights: &[f64]) -> Result<(), InputError> {
     for weight in weights {
         if !(0.0..=1e9).contains(weight) {
-            return Err(Problem::new(format!(
+            return Err(InputError::new(format!(
                 "a weight is {weight}; hourly weights must be between 0 and 1e9"
             )));
         }
     }
 
     if weights.len() != HOURS_PER_DAY || weights.iter().sum::<f64>() <= 0.0 {
-        return Err(Problem::new(format!(
+        return Err(InputError::new(format!(
             "`weights` has {} values; it needs 24, one for each hour, and at least one above 0",
             weights.len()
         )));
@@ -134,17 +134,18 @@ impl DailyCurve {
     fn integral(&self, until: f64) -> f64 {
         match self {
             DailyCurve::Sine { amplitude, peak } => {
-                let sines = sin(TAU * (until - peak) / DAY) + sin(TAU * peak / DAY);
-                until + amplitude * DAY / TAU * sines
+                let sines =
+                    sin(TAU * (until - peak) / SECS_PER_DAY) + sin(TAU * peak / SECS_PER_DAY);
+                until + amplitude * SECS_PER_DAY / TAU * sines
             }
             DailyCurve::Hourly(factors) => {
-                let whole_days = (until / DAY).floor();
-                let hours = (until - whole_days * DAY) / HOUR;
+                let whole_days = (until / SECS_PER_DAY).floor();
+                let hours = (until - whole_days * SECS_PER_DAY) / SECS_PER_HOUR;
                 let whole_hours = (hours as usize).min(HOURS_PER_DAY - 1);
 
                 let whole_hours_area: f64 = factors[..whole_hours].iter().sum();
                 let last_hour_area = (hours - whole_hours as f64) * factors[whole_hours];
-                whole_days * DAY + (whole_hours_area + last_hour_area) * HOUR
+                whole_days * SECS_PER_DAY + (whole_hours_area + last_hour_area) * SECS_PER_HOUR
             }
         }
     }
@@ -161,15 +162,15 @@ pub struct DailyVariation {
 
 impl DailyVariation {
     /// The factor on the mean rate at an instant of the trial.
-    pub(crate) fn at(&self, now: Time) -> f64 {
+    pub(crate) fn factor_at(&self, now: Time) -> f64 {
         let local_time = self.local_start + now.as_secs_f64();
         match &self.curve {
             DailyCurve::Sine { amplitude, peak } => {
-                1.0 + amplitude * cos(TAU * (local_time - peak) / DAY)
+                1.0 + amplitude * cos(TAU * (local_time - peak) / SECS_PER_DAY)
             }
             DailyCurve::Hourly(factors) => {
                 // Before time zero, rounding can make the remainder exactly 24.
-                let hour = (local_time / HOUR).rem_euclid(HOURS_PER_DAY as f64) as usize;
+                let hour = (local_time / SECS_PER_HOUR).rem_euclid(HOURS_PER_DAY as f64) as usize;
                 factors[hour % HOURS_PER_DAY]
             }
         }
@@ -203,7 +204,7 @@ pub(super) struct DailyArrivals {
     pub(super) rate: f64,
     pub(super) day: DailyVariation,
     /// No arrivals are needed from here on.
-    pub(super) duration: Time,
+    pub(super) trial_end: Time,
 }
 
 /// The result of a search for the next arrival.
@@ -225,13 +226,14 @@ impl DailyArrivals {
 
         let mut candidate = now;
         for _ in 0..MAX_CANDIDATES {
-            if candidate >= self.duration {
+            if candidate >= self.trial_end {
                 return ArrivalSearch::Never;
             }
 
             let gap = Duration::from_nanos_f64(mean_gap_nanos * standard_exponential(rng));
             candidate = candidate + gap;
-            if candidate < Time::NEVER && rng.random::<f64>() * max_factor < self.day.at(candidate)
+            if candidate < Time::NEVER
+                && rng.random::<f64>() * max_factor < self.day.factor_at(candidate)
             {
                 return ArrivalSearch::Found(candidate);
             }

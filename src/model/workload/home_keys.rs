@@ -3,7 +3,7 @@
 
 use rand::RngExt;
 
-use edgelag_base::{KeyId, LocationIx, Probability, Problem, Rng, Time};
+use edgelag_base::{InputError, KeyId, LocationIx, Probability, Rng, Time};
 
 use super::popularity::{Popularity, PopularitySpec};
 
@@ -12,7 +12,7 @@ use super::popularity::{Popularity, PopularitySpec};
 pub struct HomeKeys {
     /// Share of the operations at a location that choose among the keys of this location. The
     /// remaining operations choose among all keys.
-    at_home: Probability,
+    home_probability: Probability,
     /// The number of keys of all locations.
     count: u32,
     /// One block of keys for each location, in ascending order of locations and keys.
@@ -30,30 +30,30 @@ struct KeyBlock {
 
 /// The share of a key among the operations at each location, 0 to 1.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub struct KeyShare {
+pub struct KeyFraction {
     /// The share that the key has at every location.
     pub everywhere: f64,
     /// The additional share at the key's home location; `None` if the key has no home.
-    pub at_home: Option<HomeShare>,
+    pub at_home: Option<HomeFraction>,
 }
 
 /// The additional share of a key among the operations at its home location.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub struct HomeShare {
+pub struct HomeFraction {
     /// Where the key is at home.
     pub location: LocationIx,
-    /// The share on top of [`KeyShare::everywhere`].
-    pub share: f64,
+    /// The share on top of [`KeyFraction::everywhere`].
+    pub fraction: f64,
 }
 
-impl KeyShare {
+impl KeyFraction {
     /// The whole share of the key among the operations at a location.
     pub fn at(&self, location: LocationIx) -> f64 {
-        let additional = match self.at_home {
-            Some(home) if home.location == location => home.share,
+        let home_fraction = match self.at_home {
+            Some(home) if home.location == location => home.fraction,
             _ => 0.0,
         };
-        self.everywhere + additional
+        self.everywhere + home_fraction
     }
 }
 
@@ -64,11 +64,11 @@ impl HomeKeys {
     /// # Errors
     /// There are fewer keys than locations, or the popularity is invalid.
     pub fn new(
-        at_home: Probability,
+        home_probability: Probability,
         popularity: PopularitySpec,
         count: u32,
         mut rates: Vec<(LocationIx, f64)>,
-    ) -> Result<HomeKeys, Problem> {
+    ) -> Result<HomeKeys, InputError> {
         // A closed loop without think time has an infinite nominal rate. It has the same number of
         // clients at each location, so give these locations equal weights.
         for (_, rate) in &mut rates {
@@ -80,7 +80,7 @@ impl HomeKeys {
         rates.sort_by_key(|&(location, _)| location);
 
         if rates.len() > count as usize {
-            return Err(Problem::new(format!(
+            return Err(InputError::new(format!(
                 "{} locations cannot each have their own keys: the key count is {count}",
                 rates.len()
             )));
@@ -107,7 +107,7 @@ impl HomeKeys {
         }
 
         Ok(HomeKeys {
-            at_home,
+            home_probability,
             count,
             blocks,
         })
@@ -115,16 +115,16 @@ impl HomeKeys {
 
     /// Whether an operation's key depends on its location.
     pub fn depends_on_location(&self) -> bool {
-        self.at_home > Probability::ZERO
+        self.home_probability > Probability::ZERO
     }
 
     /// The same homes, for clients who use the keys of all locations alike.
     ///
     /// # Errors
     /// The popularity is invalid for the keys of some location.
-    pub fn for_visitors(&self, popularity: PopularitySpec) -> Result<HomeKeys, Problem> {
+    pub fn for_visitors(&self, popularity: PopularitySpec) -> Result<HomeKeys, InputError> {
         let mut keys = HomeKeys {
-            at_home: Probability::ZERO,
+            home_probability: Probability::ZERO,
             ..self.clone()
         };
         for block in &mut keys.blocks {
@@ -136,12 +136,12 @@ impl HomeKeys {
     /// Draws the key of an operation that begins at this location at `now`.
     pub fn sample(&self, location: LocationIx, now: Time, rng: &mut Rng) -> KeyId {
         let block = if let Some(home) = self.block_at(location)
-            && self.at_home.occurs(rng.random())
+            && self.home_probability.occurs(rng.random())
         {
             home
         } else {
             // A uniform key selects each block in proportion to its size.
-            self.block_of(KeyId(rng.random_range(0..self.count)))
+            self.block_containing(KeyId(rng.random_range(0..self.count)))
         };
 
         let key_in_block = block.popularity.sample(now, rng);
@@ -149,39 +149,41 @@ impl HomeKeys {
     }
 
     /// The share of a key among the operations at `now`.
-    pub fn share(&self, key: KeyId, now: Time) -> KeyShare {
-        let block = self.block_of(key);
-        let share_in_block = block.popularity.share(KeyId(key.0 - block.first_key), now);
-        let share_of_block = f64::from(block.popularity.count()) / f64::from(self.count);
-        let at_home = self.at_home.as_f64();
+    pub fn fraction(&self, key: KeyId, now: Time) -> KeyFraction {
+        let block = self.block_containing(key);
+        let fraction_in_block = block
+            .popularity
+            .fraction(KeyId(key.0 - block.first_key), now);
+        let block_fraction = f64::from(block.popularity.count()) / f64::from(self.count);
+        let home_probability = self.home_probability.as_f64();
 
-        KeyShare {
-            everywhere: (1.0 - at_home) * share_of_block * share_in_block,
-            at_home: Some(HomeShare {
+        KeyFraction {
+            everywhere: (1.0 - home_probability) * block_fraction * fraction_in_block,
+            at_home: Some(HomeFraction {
                 location: block.location,
-                share: at_home * share_in_block,
+                fraction: home_probability * fraction_in_block,
             }),
         }
     }
 
     /// The share of a key among the operations of all locations together.
-    pub fn mean_share(&self, key: KeyId) -> f64 {
-        let block = self.block_of(key);
-        let in_block = block
+    pub fn mean_fraction(&self, key: KeyId) -> f64 {
+        let block = self.block_containing(key);
+        let fraction_in_block = block
             .popularity
-            .share(KeyId(key.0 - block.first_key), Time::ZERO);
-        in_block * f64::from(block.popularity.count()) / f64::from(self.count)
+            .fraction(KeyId(key.0 - block.first_key), Time::ZERO);
+        fraction_in_block * f64::from(block.popularity.count()) / f64::from(self.count)
     }
 
-    /// As [`Popularity::steps`], over the keys of all locations.
-    pub fn steps(&self) -> Vec<u32> {
-        let mut steps = Vec::new();
+    /// As [`Popularity::bucket_starts`], over the keys of all locations.
+    pub fn bucket_starts(&self) -> Vec<u32> {
+        let mut starts = Vec::new();
         for block in &self.blocks {
-            for key in block.popularity.steps() {
-                steps.push(block.first_key + key);
+            for key in block.popularity.bucket_starts() {
+                starts.push(block.first_key + key);
             }
         }
-        steps
+        starts
     }
 
     /// Each location that has keys, with their number, in the order of the keys.
@@ -201,7 +203,7 @@ impl HomeKeys {
     }
 
     /// The block that contains a key.
-    fn block_of(&self, key: KeyId) -> &KeyBlock {
+    fn block_containing(&self, key: KeyId) -> &KeyBlock {
         let next_block = self
             .blocks
             .partition_point(|block| block.first_key <= key.0);
@@ -214,7 +216,7 @@ mod tests {
     use super::*;
     use edgelag_base::RngStream;
 
-    fn home_keys(at_home: f64, count: u32, rates: &[f64]) -> Result<HomeKeys, Problem> {
+    fn home_keys(at_home: f64, count: u32, rates: &[f64]) -> Result<HomeKeys, InputError> {
         let locations = (0..).map(LocationIx::from_position);
         let rates = locations.zip(rates.iter().copied()).collect();
         let at_home = Probability::new(at_home).unwrap();
@@ -232,7 +234,7 @@ mod tests {
     /// By hand: of ten keys, a location with 80% of the operations has eight, and each other one
     /// has one. A location without operations has none.
     #[test]
-    fn locations_have_keys_in_proportion_to_their_operations() {
+    fn key_counts_are_proportional_to_rates() {
         let keys = home_keys(1.0, 10, &[80.0, 0.0, 10.0, 10.0]).unwrap();
         assert_eq!(first_keys(&keys), [(0, 0), (2, 8), (3, 9)]);
 
@@ -246,32 +248,35 @@ mod tests {
     /// standard deviations. By hand: the first of two keys at home has 2/3 of 90%, and 2/3 of a
     /// third of the other 10%.
     #[test]
-    fn shares_match_the_sampled_keys() {
+    fn fractions_match_samples() {
         const DRAWS: u32 = 200_000;
         let keys = home_keys(0.9, 6, &[1.0, 1.0, 1.0]).unwrap();
         let mut rng = RngStream::for_trial(4, 0).rng();
 
         for location in (0..3).map(LocationIx::from_position) {
-            let shares: Vec<f64> = (0..6)
-                .map(|key| keys.share(KeyId(key), Time::ZERO).at(location))
+            let fractions: Vec<f64> = (0..6)
+                .map(|key| keys.fraction(KeyId(key), Time::ZERO).at(location))
                 .collect();
-            let total: f64 = shares.iter().sum();
-            assert!((total - 1.0).abs() < 1e-12, "{shares:?}");
+            let total: f64 = fractions.iter().sum();
+            assert!((total - 1.0).abs() < 1e-12, "{fractions:?}");
 
-            let first_at_home = shares[2 * location.index()];
-            let by_hand = 2.0 / 3.0 * (0.9 + 0.1 / 3.0);
-            assert!((first_at_home - by_hand).abs() < 1e-12, "{first_at_home}");
+            let first_at_home = fractions[2 * location.index()];
+            let expected_at_home = 2.0 / 3.0 * (0.9 + 0.1 / 3.0);
+            assert!(
+                (first_at_home - expected_at_home).abs() < 1e-12,
+                "{first_at_home}"
+            );
 
             let mut counts = vec![0u32; 6];
             for _ in 0..DRAWS {
                 counts[keys.sample(location, Time::ZERO, &mut rng)] += 1;
             }
-            for (count, share) in counts.into_iter().zip(shares) {
-                let expected = f64::from(DRAWS) * share;
-                let deviation = (expected * (1.0 - share)).sqrt();
+            for (count, fraction) in counts.into_iter().zip(fractions) {
+                let expected = f64::from(DRAWS) * fraction;
+                let std_dev = (expected * (1.0 - fraction)).sqrt();
                 assert!(
-                    (f64::from(count) - expected).abs() < 5.0 * deviation,
-                    "{count} for {share}"
+                    (f64::from(count) - expected).abs() < 5.0 * std_dev,
+                    "{count} for {fraction}"
                 );
             }
         }

@@ -10,7 +10,7 @@ use serde::de::value::{I64Deserializer, MapAccessDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Bytes, InitialVersions, KeyId, Probability, Problem, RngStream, defaults};
+use edgelag_base::{Bytes, InitialVersions, InputError, KeyId, Probability, RngStream, defaults};
 
 use super::popularity::{Popularity, PopularitySpec};
 
@@ -75,17 +75,17 @@ pub struct Keys {
     traced_sizes: Arc<[Option<Bytes>]>,
     existing: Probability,
     /// The expected number of further values at time zero, which were written before it and expire.
-    expiring: f64,
+    expiring_values: f64,
 }
 
 impl TryFrom<KeysSpec> for Keys {
-    type Error = Problem;
+    type Error = InputError;
 
-    fn try_from(spec: KeysSpec) -> Result<Keys, Problem> {
+    fn try_from(spec: KeysSpec) -> Result<Keys, InputError> {
         // The number is unknown until the traces have been read, so assume the maximum.
         let count = spec.count.unwrap_or(MAX_KEYS);
         if !(1..=MAX_KEYS).contains(&count) {
-            return Err(Problem::new(format!(
+            return Err(InputError::new(format!(
                 "`count` is {count}; it must be from 1 to {MAX_KEYS}"
             )));
         }
@@ -106,7 +106,7 @@ impl TryFrom<KeysSpec> for Keys {
             mean_size,
             traced_sizes: Arc::default(),
             existing: spec.existing,
-            expiring: 0.0,
+            expiring_values: 0.0,
         })
     }
 }
@@ -162,7 +162,7 @@ impl Keys {
     ///
     /// # Errors
     /// The number is not between 1 and 100 million.
-    pub fn with_count(self, count: usize) -> Result<Keys, Problem> {
+    pub fn with_count(self, count: usize) -> Result<Keys, InputError> {
         Keys::try_from(KeysSpec {
             count: Some(count as u64),
             popularity: self.popularity.spec(),
@@ -206,7 +206,7 @@ impl Keys {
             Some(size) => size,
             None => self
                 .size
-                .first_of(namespace_stream.substream(u64::from(key.0))),
+                .sample_once(namespace_stream.substream(u64::from(key.0))),
         }
     }
 
@@ -217,7 +217,7 @@ impl Keys {
 
     /// The mean size in bytes of the value to which a random byte belongs, approximately. It is at
     /// least [`Keys::mean_size`].
-    pub fn size_of_a_byte(&self) -> f64 {
+    pub fn length_biased_mean_size(&self) -> f64 {
         self.size.length_biased_mean(MAX_VALUE_SIZE)
     }
 
@@ -232,15 +232,16 @@ impl Keys {
     }
 
     /// Share of the keys that exist at the start of a trial.
-    pub fn existing(&self) -> Probability {
+    pub fn existing_fraction(&self) -> Probability {
         self.existing
     }
 
     /// Lets only this `share`, from 0 to 1, of the existing keys exist at the start of a trial.
     /// Earlier writes that expire have given `written` keys a value by then.
-    pub fn keep_existing(&mut self, share: f64, written: f64) {
-        self.expiring = written * (1.0 - share);
-        self.existing = Probability::new(self.existing.as_f64() * share).unwrap_or(self.existing);
+    pub fn keep_existing(&mut self, fraction: f64, unexpired_keys: f64) {
+        self.expiring_values = unexpired_keys * (1.0 - fraction);
+        self.existing =
+            Probability::new(self.existing.as_f64() * fraction).unwrap_or(self.existing);
     }
 
     /// Which keys exist at the start of a trial, drawn from the random stream of the namespace.
@@ -254,20 +255,20 @@ impl Keys {
     /// The size of all values at the start of a trial, in bytes. With more than a million keys,
     /// those without a size from a trace count with their expectation.
     pub fn initial_bytes(&self, namespace_stream: RngStream) -> u128 {
-        let summed = if self.count <= MAX_SUMMED_KEYS {
+        let summed_keys = if self.count <= MAX_SUMMED_KEYS {
             self.count
         } else {
             self.count.min(self.traced_sizes.len() as u32)
         };
 
-        let initial = self.initial_versions(namespace_stream);
-        let sum: u128 = (0..summed)
+        let versions = self.initial_versions(namespace_stream);
+        let sum: u128 = (0..summed_keys)
             .map(KeyId)
-            .filter(|&key| !initial.of(key).is_absent())
+            .filter(|&key| !versions.get(key).is_absent())
             .map(|key| u128::from(self.size(key, namespace_stream).as_u64()))
             .sum();
-        let others = f64::from(self.count - summed) * self.existing.as_f64();
-        sum + ((others + self.expiring) * self.mean_size).round() as u128
+        let remaining_values = f64::from(self.count - summed_keys) * self.existing.as_f64();
+        sum + ((remaining_values + self.expiring_values) * self.mean_size).round() as u128
     }
 }
 
@@ -297,7 +298,7 @@ mod tests {
     }
 
     /// The share of the draws for each key.
-    fn sampled_shares(keys: &Keys, now: Time) -> Vec<f64> {
+    fn sampled_fractions(keys: &Keys, now: Time) -> Vec<f64> {
         let mut rng = RngStream::for_trial(2, 0).rng();
         let mut counts = vec![0u32; keys.count()];
         for _ in 0..DRAWS {
@@ -313,16 +314,16 @@ mod tests {
     /// Tolerance: four standard deviations of a sampled share.
     #[track_caller]
     fn assert_close(sampled: f64, expected: f64) {
-        let deviation = (expected * (1.0 - expected) / f64::from(DRAWS)).sqrt();
+        let std_dev = (expected * (1.0 - expected) / f64::from(DRAWS)).sqrt();
         assert!(
-            (sampled - expected).abs() <= 4.0 * deviation,
+            (sampled - expected).abs() <= 4.0 * std_dev,
             "{sampled} for {expected}"
         );
     }
 
     /// Tolerance: five standard deviations; each key contributes a variance of at most 1/4.
     #[test]
-    fn the_number_of_distinct_keys_matches_the_prediction() {
+    fn distinct_key_count_matches_prediction() {
         for text in [
             "count = 3_000",
             "count = 3_000\npopularity.zipf = 0.99",
@@ -346,35 +347,35 @@ mod tests {
 
     /// Two of ten keys receive 90%: 45% each, and 1.25% for each other key.
     #[test]
-    fn a_hot_spot_gets_its_share() {
+    fn hot_spot_gets_configured_fraction() {
         let keys = parse("count = 10\npopularity.hot-spot = { keys = '20%', operations = '90%' }");
-        let shares = sampled_shares(&keys, Time::ZERO);
+        let fractions = sampled_fractions(&keys, Time::ZERO);
 
-        let (hot, cold) = shares.split_at(2);
-        for &share in hot {
-            assert_close(share, 0.45);
+        let (hot, cold) = fractions.split_at(2);
+        for &fraction in hot {
+            assert_close(fraction, 0.45);
         }
-        for &share in cold {
-            assert_close(share, 0.0125);
+        for &fraction in cold {
+            assert_close(fraction, 0.0125);
         }
     }
 
     /// After 6 s with a new key every second, key 6 is the newest of ten and the most popular; key
     /// 5 receives half as much.
     #[test]
-    fn the_latest_keys_are_the_most_popular() {
-        let shares = sampled_shares(&parse(LATEST), Time::ZERO + millis(6_500));
+    fn newest_keys_are_most_popular() {
+        let fractions = sampled_fractions(&parse(LATEST), Time::ZERO + millis(6_500));
 
         let harmonic: f64 = (1..=10).map(|rank| 1.0 / f64::from(rank)).sum();
-        assert_close(shares[6], 1.0 / harmonic);
-        assert_close(shares[5], 0.5 / harmonic);
-        assert_close(shares[7], 0.1 / harmonic);
+        assert_close(fractions[6], 1.0 / harmonic);
+        assert_close(fractions[5], 0.5 / harmonic);
+        assert_close(fractions[7], 0.1 / harmonic);
     }
 
     /// By hand: 1, 1/2 and 1/3 of 11/6; two of four keys with 90%.
     #[test]
-    fn the_share_of_each_key_matches_the_distribution() {
-        for (text, expected_shares) in [
+    fn key_fractions_match_distribution() {
+        for (text, expected_fractions) in [
             ("count = 4", vec![0.25; 4]),
             (
                 "count = 3\npopularity.zipf = 1.0",
@@ -383,9 +384,9 @@ mod tests {
             (HOT_SPOT, vec![0.45, 0.45, 0.05, 0.05]),
         ] {
             let keys = parse(text);
-            for (key, expected) in (0..).zip(expected_shares) {
-                let share = keys.popularity().share(KeyId(key), Time::ZERO);
-                assert!((share - expected).abs() < 1e-15, "{text}: {key}");
+            for (key, expected) in (0..).zip(expected_fractions) {
+                let fraction = keys.popularity().fraction(KeyId(key), Time::ZERO);
+                assert!((fraction - expected).abs() < 1e-15, "{text}: {key}");
             }
         }
     }
@@ -393,21 +394,23 @@ mod tests {
     /// If popularity changes, shares per key agree with samples. This also holds before time zero:
     /// at -3.5 s the newest key is the same as at 6.5 s, ten keys later.
     #[test]
-    fn the_share_of_each_key_matches_the_samples() {
+    fn time_varying_fractions_match_samples() {
         let keys = parse(LATEST);
         let later = Time::ZERO + millis(6_500);
 
         for now in [later, later.earlier_by(millis(10_000))] {
-            let shares = sampled_shares(&keys, now);
+            let fractions = sampled_fractions(&keys, now);
             for key in (0..10).map(KeyId) {
-                assert_close(shares[key], keys.popularity().share(key, now));
+                assert_close(fractions[key], keys.popularity().fraction(key, now));
             }
         }
     }
 
-    fn share_of_hottest(text: &str, share_of_keys: f64) -> f64 {
+    fn hottest_keys_fraction(text: &str, key_fraction: f64) -> f64 {
         let keys = parse(text);
-        keys.popularity().share_of_hottest(share_of_keys).unwrap()
+        keys.popularity()
+            .hottest_keys_fraction(key_fraction)
+            .unwrap()
     }
 
     /// The sum of i^-s over the first ranks, from the smallest term to the largest.
@@ -421,28 +424,28 @@ mod tests {
     /// By hand: 1 + 1/2 of 25/12; two of four hot keys with 90%, then a third key with 5%. The
     /// long distribution is summed directly.
     #[test]
-    fn the_hottest_keys_have_their_share() {
-        for (text, share_of_keys, expected) in [
+    fn hottest_keys_get_expected_fraction() {
+        for (text, key_fraction, expected) in [
             ("count = 4\npopularity.zipf = 1.0", 0.5, 18.0 / 25.0),
             ("count = 200", 0.01, 0.01),
             (HOT_SPOT, 0.25, 0.45),
             (HOT_SPOT, 0.75, 0.95),
         ] {
-            let share = share_of_hottest(text, share_of_keys);
-            assert!((share - expected).abs() < 1e-12, "{share}: {text}");
+            let fraction = hottest_keys_fraction(text, key_fraction);
+            assert!((fraction - expected).abs() < 1e-12, "{fraction}: {text}");
         }
 
-        let share = share_of_hottest("count = 1_000_000\npopularity.zipf = 0.9", 0.01);
+        let fraction = hottest_keys_fraction("count = 1_000_000\npopularity.zipf = 0.9", 0.01);
         let expected = total_weight(10_000, 0.9) / total_weight(1_000_000, 0.9);
-        assert!((share - expected).abs() < 1e-9, "{share}");
+        assert!((fraction - expected).abs() < 1e-9, "{fraction}");
     }
 
     #[test]
-    fn a_share_of_the_keys_exists_at_first() {
+    fn configured_key_fraction_exists_initially() {
         let keys = parse("count = 10_000\nexisting = '30%'");
         let initial = keys.initial_versions(RngStream::for_trial(3, 0));
         let existing = (0..10_000)
-            .filter(|&key| !initial.of(KeyId(key)).is_absent())
+            .filter(|&key| !initial.get(KeyId(key)).is_absent())
             .count();
 
         // 3,000 ± 4 · √(10,000 · 0.3 · 0.7)
@@ -452,7 +455,7 @@ mod tests {
     /// Half of the keys have 2 kB on average. The sum over a million keys has a standard deviation
     /// of 1,000 · √3 kB, which is 0.17%; the tolerance is four of them.
     #[test]
-    fn the_expected_size_of_many_keys_continues_the_sum() {
+    fn initial_bytes_estimate_matches_exact_sum() {
         for count in [1_000_000, 1_000_001, 100_000_000] {
             let mean = Bytes::new(2_000);
             let spec = KeysSpec {

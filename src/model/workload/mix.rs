@@ -4,7 +4,7 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Problem, Rng};
+use edgelag_base::{InputError, Rng};
 
 edgelag_base::named! {
     /// The type of an operation.
@@ -60,7 +60,7 @@ impl Ycsb {
     /// The weights of the workload. YCSB uses other terms than edgelag. Its "update" replaces a
     /// field without reading it, so it is a write here, as is its "insert". Its "read-modify-write"
     /// is an update here.
-    fn weights(self) -> Result<MixSpec, Problem> {
+    fn weights(self) -> Result<MixSpec, InputError> {
         let mut mix = MixSpec::default();
         match self {
             Ycsb::A => {
@@ -73,11 +73,11 @@ impl Ycsb {
             }
             Ycsb::C => mix.read = 1.0,
             Ycsb::E => {
-                let problem = Problem::new(
+                let error = InputError::new(
                     "YCSB workload E is not supported: it scans up to a hundred keys at once, \
                      and the model has no scans",
                 );
-                return Err(problem.help("use B or D, or set the weights of the mix"));
+                return Err(error.help("use B or D, or set the weights of the mix"));
             }
             Ycsb::F => {
                 mix.read = 0.5;
@@ -89,7 +89,7 @@ impl Ycsb {
 }
 
 /// The number of operation types.
-const KINDS: usize = OpKind::ALL.len();
+const KIND_COUNT: usize = OpKind::ALL.len();
 
 /// The relative weights of the operations.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
@@ -97,22 +97,22 @@ const KINDS: usize = OpKind::ALL.len();
 #[schemars(with = "MixSpec")]
 pub struct Mix {
     /// In the order of [`OpKind::ALL`].
-    cumulative: [f64; KINDS],
+    cumulative: [f64; KIND_COUNT],
     reads_latest: bool,
 }
 
 impl TryFrom<MixSpec> for Mix {
-    type Error = Problem;
+    type Error = InputError;
 
-    fn try_from(spec: MixSpec) -> Result<Mix, Problem> {
+    fn try_from(spec: MixSpec) -> Result<Mix, InputError> {
         let weights = [spec.read, spec.write, spec.update, spec.delete];
         let Some(workload) = spec.ycsb else {
             return Mix::from_weights(weights);
         };
 
         if weights.iter().any(|&weight| weight != 0.0) {
-            let problem = Problem::new("`ycsb` already defines all weights");
-            return Err(problem.help("remove `ycsb` or the other weights"));
+            let error = InputError::new("`ycsb` already defines all weights");
+            return Err(error.help("remove `ycsb` or the other weights"));
         }
 
         let mut mix = Mix::try_from(workload.weights()?)?;
@@ -125,7 +125,7 @@ impl Default for Mix {
     /// Reads only.
     fn default() -> Mix {
         Mix {
-            cumulative: [1.0; KINDS],
+            cumulative: [1.0; KIND_COUNT],
             reads_latest: false,
         }
     }
@@ -134,14 +134,14 @@ impl Default for Mix {
 impl Mix {
     /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads
     /// if all are 0.
-    pub fn from_counts(counts: [u64; KINDS]) -> Mix {
+    pub fn from_counts(counts: [u64; KIND_COUNT]) -> Mix {
         let weights = counts.map(|count| count as f64);
         Mix::from_weights(weights).unwrap_or_default()
     }
 
     /// The mix in which all operations are of one kind.
     pub fn only(kind: OpKind) -> Mix {
-        let mut weights = [0.0; KINDS];
+        let mut weights = [0.0; KIND_COUNT];
         weights[kind as usize] = 1.0;
         Mix::from_weights(weights).unwrap_or_default()
     }
@@ -149,14 +149,14 @@ impl Mix {
     /// The mix that remains if the operations of each kind are multiplied by a factor of at least
     /// 0; `None` if none remain.
     pub fn reweighted(&self, factor: impl Fn(OpKind) -> f64) -> Option<Mix> {
-        Mix::from_weights(OpKind::ALL.map(|kind| self.share(kind) * factor(kind))).ok()
+        Mix::from_weights(OpKind::ALL.map(|kind| self.fraction(kind) * factor(kind))).ok()
     }
 
     /// Checks and normalizes weights in the order of [`OpKind::ALL`].
-    fn from_weights(weights: [f64; KINDS]) -> Result<Mix, Problem> {
+    fn from_weights(weights: [f64; KIND_COUNT]) -> Result<Mix, InputError> {
         for (kind, weight) in OpKind::ALL.iter().zip(weights) {
             if !weight.is_finite() || weight < 0.0 {
-                return Err(Problem::new(format!(
+                return Err(InputError::new(format!(
                     "`{}` is {weight}; weights must be finite and non-negative",
                     kind.name()
                 )));
@@ -165,19 +165,19 @@ impl Mix {
 
         let total: f64 = weights.iter().sum();
         if total <= 0.0 {
-            let problem = Problem::new("the mix is empty");
-            return Err(problem.help("set weights, such as { read = 0.99, write = 0.01 }"));
+            let error = InputError::new("the mix is empty");
+            return Err(error.help("set weights, such as { read = 0.99, write = 0.01 }"));
         }
         if total.is_infinite() {
-            let problem = Problem::new("the sum of the weights is too large");
-            return Err(problem.help("use smaller weights; only their ratios matter"));
+            let error = InputError::new("the sum of the weights is too large");
+            return Err(error.help("use smaller weights; only their ratios matter"));
         }
 
-        let mut cumulative = [0.0; KINDS];
+        let mut cumulative = [0.0; KIND_COUNT];
         let mut sum = 0.0;
-        for (share, weight) in cumulative.iter_mut().zip(weights) {
+        for (fraction, weight) in cumulative.iter_mut().zip(weights) {
             sum += weight;
-            *share = sum / total;
+            *fraction = sum / total;
         }
         Ok(Mix {
             cumulative,
@@ -189,7 +189,11 @@ impl Mix {
     #[inline]
     pub fn sample(&self, rng: &mut Rng) -> OpKind {
         let point: f64 = rng.random();
-        match self.cumulative.iter().position(|&share| point < share) {
+        match self
+            .cumulative
+            .iter()
+            .position(|&fraction| point < fraction)
+        {
             Some(index) => OpKind::ALL[index],
             // Rounding may leave the last cumulative share just below 1.
             None => self.last_kind_with_weight(),
@@ -197,13 +201,16 @@ impl Mix {
     }
 
     fn last_kind_with_weight(&self) -> OpKind {
-        let total = self.cumulative[KINDS - 1];
-        let index = self.cumulative.iter().position(|&share| share >= total);
+        let total = self.cumulative[KIND_COUNT - 1];
+        let index = self
+            .cumulative
+            .iter()
+            .position(|&fraction| fraction >= total);
         OpKind::ALL[index.expect("the last share is the total")]
     }
 
     /// The share of one type, 0 to 1.
-    pub fn share(&self, kind: OpKind) -> f64 {
+    pub fn fraction(&self, kind: OpKind) -> f64 {
         match kind as usize {
             0 => self.cumulative[0],
             index => self.cumulative[index] - self.cumulative[index - 1],
@@ -211,8 +218,8 @@ impl Mix {
     }
 
     /// The share of writes, updates and deletes together, 0 to 1.
-    pub fn share_of_writes(&self) -> f64 {
-        1.0 - self.share(OpKind::Read)
+    pub fn write_fraction(&self) -> f64 {
+        1.0 - self.fraction(OpKind::Read)
     }
 
     /// Whether the mix expects reads of the newest keys, as YCSB workload D does.
@@ -226,8 +233,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn weights_whose_sum_overflows_are_refused() {
-        let problem = Mix::from_weights([1e308, 1e308, 0.0, 0.0]).unwrap_err();
-        assert_eq!(problem.message, "the sum of the weights is too large");
+    fn rejects_overflowing_weight_sum() {
+        let error = Mix::from_weights([1e308, 1e308, 0.0, 0.0]).unwrap_err();
+        assert_eq!(error.message, "the sum of the weights is too large");
     }
 }

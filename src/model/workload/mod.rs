@@ -16,7 +16,7 @@ mod zipf;
 pub use arrivals::{ArrivalGenerator, ArrivalProcess, ArrivalsSpec, BurstsSpec};
 pub use day::{DailyVariation, DaySpec};
 pub use hedge::Hedge;
-pub use home_keys::{HomeKeys, HomeShare, KeyShare};
+pub use home_keys::{HomeFraction, HomeKeys, KeyFraction};
 pub use keys::Keys;
 pub use mix::{Mix, MixSpec, OpKind};
 pub use peak::Peak;

@@ -1,6 +1,6 @@
 //! Peaks of traffic: times in which all clients start more operations.
 
-use edgelag_base::{Duration, Problem, Time};
+use edgelag_base::{Duration, InputError, Time};
 
 use super::pulses::Pulses;
 
@@ -36,13 +36,13 @@ impl Peak {
         duration: Duration,
         ramp: Duration,
         factor: f64,
-    ) -> Result<Peak, Problem> {
+    ) -> Result<Peak, InputError> {
         if !(1.0..=MAX_FACTOR).contains(&factor) {
             let message = format!("`factor` is {factor}; it must be from 1 to {MAX_FACTOR:e}");
-            return Err(Problem::new(message).help("4 means four times the usual traffic"));
+            return Err(InputError::new(message).help("4 means four times the usual traffic"));
         }
         let shape = Pulses::new(vec![at], duration, ramp)
-            .map_err(|problem| problem.help("`for` must be long enough for both ramps"))?;
+            .map_err(|error| error.help("`for` must be long enough for both ramps"))?;
 
         let from = Time::ZERO + at;
         Ok(Peak {
@@ -75,16 +75,16 @@ impl Peak {
         arrivals_before: impl Fn(Time) -> f64,
     ) -> f64 {
         let ramp = self.shape.ramp();
-        let mut cuts = Vec::new();
+        let mut breakpoints = Vec::new();
         for start in [self.from, self.until.earlier_by(ramp)] {
             for step in 0..RAMP_STEPS {
-                cuts.push(start + Duration::from_nanos(ramp.as_nanos() / RAMP_STEPS * step));
+                breakpoints.push(start + Duration::from_nanos(ramp.as_nanos() / RAMP_STEPS * step));
             }
-            cuts.push(start + ramp);
+            breakpoints.push(start + ramp);
         }
 
         let mut sum = 0.0;
-        for &[start, end] in cuts.array_windows() {
+        for &[start, end] in breakpoints.array_windows() {
             let end = end.min(trial_end);
             if start < end {
                 let mean_height = f64::midpoint(self.height(start), self.height(end));

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::math::{exp_m1, pow};
-use edgelag_base::{Duration, KeyId, Probability, Problem, Rng, Time};
+use edgelag_base::{Duration, InputError, KeyId, Probability, Rng, Time};
 
 use super::zipf::Zipf;
 
@@ -44,7 +44,7 @@ impl PopularitySpec {
     ///
     /// # Errors
     /// A parameter is out of range.
-    pub fn for_key_count(self, count: u32) -> Result<Popularity, Problem> {
+    pub fn for_key_count(self, count: u32) -> Result<Popularity, InputError> {
         let distribution = match self {
             PopularitySpec::Uniform => KeyDistribution::Uniform,
             PopularitySpec::Zipf(exponent) => KeyDistribution::Zipf(checked_zipf(count, exponent)?),
@@ -53,7 +53,7 @@ impl PopularitySpec {
                 let hot_keys = hot_keys.clamp(1, count);
                 KeyDistribution::HotSpot {
                     hot_keys,
-                    hot_share: if hot_keys == count {
+                    hot_fraction: if hot_keys == count {
                         1.0
                     } else {
                         operations.as_f64()
@@ -62,7 +62,7 @@ impl PopularitySpec {
             }
             PopularitySpec::Latest { zipf, every } => {
                 if every == Duration::ZERO {
-                    return Err(Problem::new("`every` must be longer than 0s"));
+                    return Err(InputError::new("`every` must be longer than 0s"));
                 }
                 KeyDistribution::Latest {
                     zipf: checked_zipf(count, zipf)?,
@@ -79,9 +79,9 @@ impl PopularitySpec {
     }
 }
 
-fn checked_zipf(count: u32, exponent: f64) -> Result<Zipf, Problem> {
+fn checked_zipf(count: u32, exponent: f64) -> Result<Zipf, InputError> {
     if !(0.0..=20.0).contains(&exponent) {
-        return Err(Problem::new(format!(
+        return Err(InputError::new(format!(
             "the exponent of `zipf` is {exponent}; it must be between 0 and 20"
         )));
     }
@@ -106,7 +106,7 @@ enum KeyDistribution {
     /// other keys.
     HotSpot {
         hot_keys: u32,
-        hot_share: f64,
+        hot_fraction: f64,
     },
     /// The newest key has rank 1. Keys become the newest in turn, and key 0 follows the last one.
     Latest {
@@ -127,7 +127,7 @@ impl Popularity {
     }
 
     /// Whether the popularity of keys changes with time.
-    pub fn changes_with_time(&self) -> bool {
+    pub fn is_time_varying(&self) -> bool {
         matches!(self.distribution, KeyDistribution::Latest { .. })
     }
 
@@ -139,9 +139,9 @@ impl Popularity {
             KeyDistribution::Zipf(ref zipf) => zipf.sample(rng) - 1,
             KeyDistribution::HotSpot {
                 hot_keys,
-                hot_share,
+                hot_fraction,
             } => {
-                if hot_keys == self.count || rng.random::<f64>() < hot_share {
+                if hot_keys == self.count || rng.random::<f64>() < hot_fraction {
                     rng.random_range(0..hot_keys)
                 } else {
                     rng.random_range(hot_keys..self.count)
@@ -157,9 +157,9 @@ impl Popularity {
 
     /// Draws the keys of several operations into `keys`, as [`Popularity::sample`] does, but
     /// faster. Each operation has its own time and generator.
-    pub fn sample_each(&self, times: &[Time], rngs: &mut [Rng], keys: &mut [KeyId]) {
+    pub fn sample_batch(&self, times: &[Time], rngs: &mut [Rng], keys: &mut [KeyId]) {
         if let KeyDistribution::Zipf(zipf) = &self.distribution {
-            zipf.sample_each(rngs, |index, rank| keys[index] = KeyId(rank - 1));
+            zipf.sample_batch(rngs, |index, rank| keys[index] = KeyId(rank - 1));
             return;
         }
 
@@ -169,31 +169,31 @@ impl Popularity {
     }
 
     /// The share of operations on a key at `now`, 0 to 1.
-    pub fn share(&self, key: KeyId, now: Time) -> f64 {
+    pub fn fraction(&self, key: KeyId, now: Time) -> f64 {
         match self.distribution {
             KeyDistribution::Uniform => 1.0 / f64::from(self.count),
-            KeyDistribution::Zipf(ref zipf) => zipf.share(key.0 + 1),
+            KeyDistribution::Zipf(ref zipf) => zipf.probability(key.0 + 1),
             KeyDistribution::HotSpot {
                 hot_keys,
-                hot_share,
+                hot_fraction,
             } => {
                 if key.0 < hot_keys {
-                    hot_share / f64::from(hot_keys)
+                    hot_fraction / f64::from(hot_keys)
                 } else {
-                    (1.0 - hot_share) / f64::from(self.count - hot_keys)
+                    (1.0 - hot_fraction) / f64::from(self.count - hot_keys)
                 }
             }
             KeyDistribution::Latest { ref zipf, every } => {
                 let age = self.newest_minus(key.0, now, every);
-                zipf.share(age + 1)
+                zipf.probability(age + 1)
             }
         }
     }
 
-    fn share_at_rank(&self, rank: u32) -> f64 {
+    fn fraction_at_rank(&self, rank: u32) -> f64 {
         match &self.distribution {
-            KeyDistribution::Latest { zipf, .. } => zipf.share(rank + 1),
-            _ => self.share(KeyId(rank), Time::ZERO),
+            KeyDistribution::Latest { zipf, .. } => zipf.probability(rank + 1),
+            _ => self.fraction(KeyId(rank), Time::ZERO),
         }
     }
 
@@ -201,46 +201,46 @@ impl Popularity {
     /// newest, key 5 has the age 2. The same subtraction turns the age into the key (7 − 2) and the
     /// key into its age (7 − 5).
     #[inline]
-    fn newest_minus(&self, number: u32, now: Time, every: Duration) -> u32 {
+    fn newest_minus(&self, key_or_age: u32, now: Time, every: Duration) -> u32 {
         let newest = now.period(every);
-        (newest - i64::from(number)).rem_euclid(i64::from(self.count)) as u32
+        (newest - i64::from(key_or_age)).rem_euclid(i64::from(self.count)) as u32
     }
 
     /// The first keys of runs within which popularity differs by at most a quarter, in ascending
     /// order from key 0.
-    pub fn steps(&self) -> Vec<u32> {
+    pub fn bucket_starts(&self) -> Vec<u32> {
         const RATIO: f64 = 1.25;
         /// Keys with a smaller share get no operation in any trial.
         const NEGLIGIBLE: f64 = 1e-18;
 
-        let mut steps = vec![0];
+        let mut starts = vec![0];
         if let KeyDistribution::HotSpot { hot_keys, .. } = self.distribution {
-            steps.push(hot_keys);
+            starts.push(hot_keys);
         }
         if let PopularitySpec::Zipf(exponent) | PopularitySpec::Latest { zipf: exponent, .. } =
             self.spec
         {
             let growth = pow(RATIO, 1.0 / exponent);
             let mut key = 0;
-            while key < self.count && self.share_at_rank(key) > NEGLIGIBLE {
+            while key < self.count && self.fraction_at_rank(key) > NEGLIGIBLE {
                 // Key k has the rank k + 1, so this is the first key beyond the grown rank.
                 key = (f64::from(key + 1) * growth) as u32;
-                steps.push(key);
+                starts.push(key);
             }
         }
-        steps.retain(|&key| key < self.count);
-        steps
+        starts.retain(|&key| key < self.count);
+        starts
     }
 
     /// Approximates the mean of `value` over all requests. It's called with each range of similarly
     /// popular ranks, and the fraction of requests that one key in that range gets.
     pub fn mean_over_requests(&self, value: impl Fn(&Range<u32>, f64) -> f64) -> f64 {
-        let mut steps = self.steps();
-        steps.push(self.count);
+        let mut boundaries = self.bucket_starts();
+        boundaries.push(self.count);
 
         let (mut sum, mut requests) = (0.0, 0.0);
-        for &[start, end] in steps.array_windows() {
-            let per_key = self.share_at_rank(u32::midpoint(start, end - 1));
+        for &[start, end] in boundaries.array_windows() {
+            let per_key = self.fraction_at_rank(u32::midpoint(start, end - 1));
             let fraction = per_key * f64::from(end - start);
             sum += fraction * value(&(start..end), per_key);
             requests += fraction;
@@ -250,52 +250,53 @@ impl Popularity {
 
     /// The expected number of distinct keys that this many operations access, if all begin within
     /// `within`.
-    pub fn expected_distinct(&self, operations: f64, within: Duration) -> f64 {
+    pub fn expected_distinct(&self, operations: f64, window: Duration) -> f64 {
         let count = f64::from(self.count);
         match self.distribution {
-            KeyDistribution::Uniform => distinct_of_uniform(count, operations),
+            KeyDistribution::Uniform => expected_distinct_uniform(count, operations),
             KeyDistribution::Zipf(ref zipf) => zipf.expected_distinct(operations),
             KeyDistribution::HotSpot {
                 hot_keys,
-                hot_share,
+                hot_fraction,
             } => {
                 let hot_keys = f64::from(hot_keys);
-                let hot = distinct_of_uniform(hot_keys, hot_share * operations);
-                let cold = distinct_of_uniform(count - hot_keys, (1.0 - hot_share) * operations);
+                let hot = expected_distinct_uniform(hot_keys, hot_fraction * operations);
+                let cold =
+                    expected_distinct_uniform(count - hot_keys, (1.0 - hot_fraction) * operations);
                 hot + cold
             }
             KeyDistribution::Latest { ref zipf, every } => {
                 // Count the keys that are popular at the start, and add every key that becomes the
                 // newest later. Uniform popularity reaches the most keys, so it is an upper bound.
-                let new_keys = within.as_secs_f64() / every.as_secs_f64();
+                let new_keys = window.as_secs_f64() / every.as_secs_f64();
                 (zipf.expected_distinct(operations) + new_keys)
-                    .min(distinct_of_uniform(count, operations))
+                    .min(expected_distinct_uniform(count, operations))
             }
         }
     }
 
     /// The share of operations on the most popular keys. `share_of_keys` is their share of all
     /// keys; at least one key counts. `None` if popularity changes with time.
-    pub fn share_of_hottest(&self, share_of_keys: f64) -> Option<f64> {
+    pub fn hottest_keys_fraction(&self, key_fraction: f64) -> Option<f64> {
         let count = f64::from(self.count);
-        let hottest = (share_of_keys * count).clamp(1.0, count).round();
+        let top_keys = (key_fraction * count).clamp(1.0, count).round();
 
         match self.distribution {
-            KeyDistribution::Uniform => Some(hottest / count),
-            KeyDistribution::Zipf(ref zipf) => Some(zipf.share_of_first(hottest as u32)),
+            KeyDistribution::Uniform => Some(top_keys / count),
+            KeyDistribution::Zipf(ref zipf) => Some(zipf.cdf(top_keys as u32)),
             KeyDistribution::HotSpot {
                 hot_keys,
-                hot_share,
+                hot_fraction,
             } => {
                 let hot_keys = f64::from(hot_keys);
 
-                let part_of_hot = (hottest / hot_keys).min(1.0);
-                let part_of_cold = if hottest > hot_keys {
-                    (hottest - hot_keys) / (count - hot_keys)
+                let hot_coverage = (top_keys / hot_keys).min(1.0);
+                let cold_coverage = if top_keys > hot_keys {
+                    (top_keys - hot_keys) / (count - hot_keys)
                 } else {
                     0.0
                 };
-                Some(hot_share * part_of_hot + (1.0 - hot_share) * part_of_cold)
+                Some(hot_fraction * hot_coverage + (1.0 - hot_fraction) * cold_coverage)
             }
             KeyDistribution::Latest { .. } => None,
         }
@@ -304,6 +305,6 @@ impl Popularity {
 
 /// The expected number of distinct keys that operations access among equally popular keys:
 /// keys · (1 − e^(−operations / keys)).
-fn distinct_of_uniform(keys: f64, operations: f64) -> f64 {
+fn expected_distinct_uniform(keys: f64, operations: f64) -> f64 {
     -keys * exp_m1(-operations / keys.max(1.0))
 }

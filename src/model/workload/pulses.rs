@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rand::RngExt;
 
 use edgelag_base::dist::standard_exponential;
-use edgelag_base::{Duration, Problem, Rng, Time};
+use edgelag_base::{Duration, InputError, Rng, Time};
 
 /// A sequence of equal pulses in which operations arrive. The rate may rise and fall linearly at
 /// the ends of a pulse, which makes it a trapezoid.
@@ -29,24 +29,24 @@ impl Pulses {
         starts: Vec<Duration>,
         duration: Duration,
         ramp: Duration,
-    ) -> Result<Pulses, Problem> {
+    ) -> Result<Pulses, InputError> {
         if duration == Duration::ZERO {
-            return Err(Problem::new("`for` must be longer than 0s"));
+            return Err(InputError::new("`for` must be longer than 0s"));
         }
         if ramp.as_nanos() > duration.as_nanos() / 2 {
-            return Err(Problem::new(format!(
+            return Err(InputError::new(format!(
                 "`ramp` is {ramp}; it must be at most half of `for`, {duration}"
             )));
         }
 
         if starts.is_empty() {
-            return Err(Problem::new(
+            return Err(InputError::new(
                 "`at` is empty; list the start times, such as [\"10min\", \"40min\"]",
             ));
         }
         for &[earlier, later] in starts.array_windows() {
             if later < earlier + duration {
-                return Err(Problem::new(format!(
+                return Err(InputError::new(format!(
                     "the burst at {later} overlaps the one at {earlier}"
                 )));
             }
@@ -68,10 +68,10 @@ impl Pulses {
     /// The index of the first pulse that ends after `time`. It may not exist.
     fn first_ending_after(&self, time: Time) -> u64 {
         let time = time.since(Time::ZERO);
-        let ended = self
+        let ended_count = self
             .starts
             .partition_point(|&start| start + self.duration <= time);
-        ended as u64
+        ended_count as u64
     }
 
     /// The duration of the rise, and of the fall.
@@ -81,10 +81,10 @@ impl Pulses {
 
     /// The pulses that begin before the end of the trial, cut there.
     pub(crate) fn periods(&self, trial_end: Time) -> Vec<Range<Time>> {
-        let start_of = |index| self.start(index).filter(|&start| start < trial_end);
+        let pulse_start = |index| self.start(index).filter(|&start| start < trial_end);
 
         (0..)
-            .map_while(start_of)
+            .map_while(pulse_start)
             .map(|start| start..trial_end.min(start + self.duration))
             .collect()
     }
@@ -151,7 +151,7 @@ pub(super) struct PulsedArrivals {
     /// The mean time between arrivals at the full rate.
     mean_gap_nanos: f64,
     /// The index of the current pulse.
-    pulse: u64,
+    pulse_index: u64,
     /// The time since the start of that pulse.
     elapsed: Duration,
 }
@@ -159,25 +159,25 @@ pub(super) struct PulsedArrivals {
 impl PulsedArrivals {
     /// Draws the arrivals from `start` on. `rate` is the full rate, per second.
     pub(super) fn new(pulses: Pulses, rate: f64, start: Time) -> PulsedArrivals {
-        let pulse = pulses.first_ending_after(start);
+        let pulse_index = pulses.first_ending_after(start);
         let elapsed = pulses
-            .start(pulse)
+            .start(pulse_index)
             .map_or(Duration::ZERO, |pulse_start| start.since(pulse_start));
 
         PulsedArrivals {
             pulses,
             mean_gap_nanos: 1e9 / rate,
-            pulse,
+            pulse_index,
             elapsed,
         }
     }
 
     /// Draws the next arrival; [`Time::NEVER`] after the last pulse.
-    pub(super) fn draw_next(&mut self, rng: &mut Rng) -> Time {
+    pub(super) fn sample_next(&mut self, rng: &mut Rng) -> Time {
         loop {
             let gap = Duration::from_nanos_f64(self.mean_gap_nanos * standard_exponential(rng));
             self.advance(gap);
-            let Some(start) = self.pulses.start(self.pulse) else {
+            let Some(start) = self.pulses.start(self.pulse_index) else {
                 return Time::NEVER;
             };
 
@@ -192,7 +192,7 @@ impl PulsedArrivals {
     fn advance(&mut self, gap: Duration) {
         let duration = self.pulses.duration.as_nanos();
         let elapsed = (self.elapsed + gap).as_nanos();
-        self.pulse = self.pulse.saturating_add(elapsed / duration);
+        self.pulse_index = self.pulse_index.saturating_add(elapsed / duration);
         self.elapsed = Duration::from_nanos(elapsed % duration);
     }
 }

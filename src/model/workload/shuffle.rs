@@ -34,8 +34,8 @@ impl Shuffle {
     }
 
     /// The position of a number: the inverse of [`Shuffle::at`].
-    pub fn position(&self, number: u32) -> u32 {
-        self.walk_cycle(number, Shuffle::decrypt)
+    pub fn position(&self, element: u32) -> u32 {
+        self.walk_cycle(element, Shuffle::decrypt)
     }
 
     /// Applies `cipher` until the result is below `count`.
@@ -85,7 +85,7 @@ mod tests {
 
     /// Each number has one position, and `position` inverts `at`.
     #[test]
-    fn each_number_has_one_position() {
+    fn is_invertible_permutation() {
         for count in [1, 2, 3, 5, 64, 65, 1_000, 70_000] {
             let shuffle = Shuffle::new(count, RngStream::for_trial(1, count));
             let mut seen = vec![false; count as usize];
@@ -103,7 +103,7 @@ mod tests {
     /// Over many permutations each number is equally often first: within five standard deviations
     /// of a binomial share.
     #[test]
-    fn each_number_is_first_equally_often() {
+    fn first_element_is_uniform() {
         const DRAWS: u32 = 20_000;
 
         for count in [2, 3, 10, 17] {
@@ -113,12 +113,12 @@ mod tests {
                 times_first[shuffle.at(0) as usize] += 1;
             }
 
-            let share = 1.0 / f64::from(count);
-            let expected = f64::from(DRAWS) * share;
-            let deviation = (expected * (1.0 - share)).sqrt();
+            let probability = 1.0 / f64::from(count);
+            let expected = f64::from(DRAWS) * probability;
+            let std_dev = (expected * (1.0 - probability)).sqrt();
             for times in times_first {
                 assert!(
-                    (f64::from(times) - expected).abs() < 5.0 * deviation,
+                    (f64::from(times) - expected).abs() < 5.0 * std_dev,
                     "{count}: {times}"
                 );
             }

@@ -11,8 +11,8 @@ use edgelag_base::math::{exp, exp_m1, ln, pow};
 /// Maximum number of ranks in the alias table, which uses 32 KiB.
 const TABLE_RANKS: u32 = 4096;
 
-/// Number of ranks that [`Zipf::sample_each`] draws together. Indices into a batch fit into a `u8`.
-const BATCH: usize = 64;
+/// Number of ranks that [`Zipf::sample_batch`] draws together. Indices into a batch fit into a `u8`.
+const BATCH_SIZE: usize = 64;
 
 /// Ranks 1 to n; the probability of the i-th is proportional to its weight i^-s.
 #[derive(Clone, Debug)]
@@ -22,7 +22,7 @@ pub(super) struct Zipf {
     /// Cumulative shares of the ranks in the table.
     cumulative: Vec<f64>,
     /// The total share of the ranks in the table; exactly 1 if there are no others.
-    table_share: f64,
+    table_mass: f64,
     /// The ranks after those in the table.
     tail: Tail,
     /// The reciprocal of the total share of the tail.
@@ -67,30 +67,30 @@ impl Zipf {
             inverse = Some(InverseApprox::new(curve, tail.end_area, tail.start_area));
         }
 
-        for share in &mut cumulative {
-            *share /= total_weight;
+        for mass in &mut cumulative {
+            *mass /= total_weight;
         }
-        let table_share = table_weight / total_weight;
+        let table_mass = table_weight / total_weight;
 
         Zipf {
-            table: AliasTable::new(&weights, table_share),
+            table: AliasTable::new(&weights, table_mass),
             cumulative,
-            table_share,
+            table_mass,
             tail,
-            tail_scale: 1.0 / (1.0 - table_share),
+            tail_scale: 1.0 / (1.0 - table_mass),
             inverse,
             groups: group_ranks(curve, ranks),
         }
     }
 
     /// The probability of a rank.
-    pub(super) fn share(&self, rank: u32) -> f64 {
+    pub(super) fn probability(&self, rank: u32) -> f64 {
         // The first rank has the weight 1, so its share converts weights to shares.
         self.tail.curve.height(f64::from(rank)) * self.cumulative[0]
     }
 
     /// The total share of the first `ranks` ranks, at least one.
-    pub(super) fn share_of_first(&self, ranks: u32) -> f64 {
+    pub(super) fn cdf(&self, ranks: u32) -> f64 {
         let table_ranks = self.cumulative.len() as u32;
         if ranks <= table_ranks {
             return self.cumulative[ranks as usize - 1];
@@ -99,8 +99,9 @@ impl Zipf {
             return 1.0;
         }
 
-        let rest_of_tail = self.tail.weight_after(ranks) / self.tail.weight_after(table_ranks);
-        1.0 - (1.0 - self.table_share) * rest_of_tail
+        let remaining_tail_fraction =
+            self.tail.weight_after(ranks) / self.tail.weight_after(table_ranks);
+        1.0 - (1.0 - self.table_mass) * remaining_tail_fraction
     }
 
     /// The expected number of distinct ranks in this many draws. A rank with the share p is among
@@ -121,7 +122,7 @@ impl Zipf {
     #[inline]
     pub(super) fn sample(&self, rng: &mut Rng) -> u32 {
         let point = rng.random::<f64>();
-        if point < self.table_share {
+        if point < self.table_mass {
             self.table.rank_at(point)
         } else {
             self.sample_tail(point, rng)
@@ -133,27 +134,27 @@ impl Zipf {
     ///
     /// The processor cannot predict whether a draw falls into the table or the tail. No branch
     /// depends on that here, so this is faster than a loop over [`Zipf::sample`].
-    pub(super) fn sample_each(&self, rngs: &mut [Rng], mut store: impl FnMut(usize, u32)) {
-        for (batch, rngs) in rngs.chunks_mut(BATCH).enumerate() {
-            let offset = batch * BATCH;
-            let mut points = [0.0; BATCH];
-            let mut in_tail = [0u8; BATCH];
-            let mut in_tail_count = 0;
+    pub(super) fn sample_batch(&self, rngs: &mut [Rng], mut store: impl FnMut(usize, u32)) {
+        for (batch, rngs) in rngs.chunks_mut(BATCH_SIZE).enumerate() {
+            let offset = batch * BATCH_SIZE;
+            let mut points = [0.0; BATCH_SIZE];
+            let mut tail_indices = [0u8; BATCH_SIZE];
+            let mut tail_count = 0;
 
             // Look every draw up in the table, and list those that belong to the tail.
             for (index, rng) in rngs.iter_mut().enumerate() {
                 let point = rng.random::<f64>();
-                let is_in_table = point < self.table_share;
+                let is_in_table = point < self.table_mass;
                 let point_in_table = select_unpredictable(is_in_table, point, 0.0);
                 store(offset + index, self.table.rank_at(point_in_table));
 
                 points[index] = point;
-                in_tail[in_tail_count] = index as u8;
-                in_tail_count += usize::from(!is_in_table);
+                tail_indices[tail_count] = index as u8;
+                tail_count += usize::from(!is_in_table);
             }
 
             // Replace the ranks of the listed draws.
-            for &index in &in_tail[..in_tail_count] {
+            for &index in &tail_indices[..tail_count] {
                 let index = usize::from(index);
                 let rank = self.sample_tail(points[index], &mut rngs[index]);
                 store(offset + index, rank);
@@ -162,12 +163,12 @@ impl Zipf {
     }
 
     /// Draws a rank of the tail. The first attempt uses `point`, which is uniform between
-    /// [`Zipf::table_share`] and 1.
+    /// [`Zipf::table_mass`] and 1.
     #[inline]
     fn sample_tail(&self, point: f64, rng: &mut Rng) -> u32 {
-        let point = (point - self.table_share) * self.tail_scale;
+        let point = (point - self.table_mass) * self.tail_scale;
         if let Some(inverse) = &self.inverse
-            && let Some(rank) = self.tail.certain_rank(point, inverse)
+            && let Some(rank) = self.tail.try_sample_fast(point, inverse)
         {
             return rank;
         }
@@ -223,7 +224,7 @@ impl AliasTable {
     /// The table of ranks with these weights, for points from 0 to `total_share` (Vose: A linear
     /// algorithm for generating random numbers with a given distribution, IEEE Transactions on
     /// Software Engineering 17(9), 1991).
-    fn new(weights: &[f64], total_share: f64) -> AliasTable {
+    fn new(weights: &[f64], total_mass: f64) -> AliasTable {
         let count = weights.len();
         let mut columns: Vec<AliasColumn> = (0..count as u32)
             .map(|index| AliasColumn {
@@ -234,20 +235,20 @@ impl AliasTable {
 
         // How much of each rank still has to be placed, in columns.
         let mean = weights.iter().sum::<f64>() / count as f64;
-        let mut unplaced: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
+        let mut remaining_mass: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
         let (mut small, mut large): (Vec<usize>, Vec<usize>) =
-            (0..count).partition(|&index| unplaced[index] < 1.0);
+            (0..count).partition(|&index| remaining_mass[index] < 1.0);
 
         // A large rank fills up the column of a small one, and may become small itself.
         while let Some(&donor) = large.last()
             && let Some(index) = small.pop()
         {
             columns[index] = AliasColumn {
-                threshold: (unplaced[index] * COLUMN_WIDTH) as u32,
+                threshold: (remaining_mass[index] * COLUMN_WIDTH) as u32,
                 alias: donor as u32,
             };
-            unplaced[donor] -= 1.0 - unplaced[index];
-            if unplaced[donor] < 1.0 {
+            remaining_mass[donor] -= 1.0 - remaining_mass[index];
+            if remaining_mass[donor] < 1.0 {
                 large.pop();
                 small.push(donor);
             }
@@ -255,7 +256,7 @@ impl AliasTable {
 
         AliasTable {
             columns,
-            scale: count as f64 / total_share * COLUMN_WIDTH,
+            scale: count as f64 / total_mass * COLUMN_WIDTH,
         }
     }
 
@@ -281,7 +282,7 @@ struct PowerCurve {
 
 /// [`PowerCurve`] computes (e^t − 1) / t and ln(1 + t) / t. If |t| is below this limit, these
 /// quotients are close to 0/0, and their Taylor series are used instead.
-const SERIES_BELOW: f64 = 1e-5;
+const TAYLOR_CUTOFF: f64 = 1e-5;
 
 impl PowerCurve {
     fn height(self, x: f64) -> f64 {
@@ -292,7 +293,7 @@ impl PowerCurve {
     fn area(self, x: f64) -> f64 {
         let log = ln(x);
         let t = (1.0 - self.exponent) * log;
-        let factor = if t.abs() > SERIES_BELOW {
+        let factor = if t.abs() > TAYLOR_CUTOFF {
             exp_m1(t) / t
         } else {
             1.0 + t / 2.0 * (1.0 + t / 3.0)
@@ -303,7 +304,7 @@ impl PowerCurve {
     /// The x up to which the curve has this [`area`](PowerCurve::area).
     fn area_inverse(self, area: f64) -> f64 {
         let t = ((1.0 - self.exponent) * area).max(-1.0);
-        let factor = if t.abs() > SERIES_BELOW {
+        let factor = if t.abs() > TAYLOR_CUTOFF {
             ln(1.0 + t) / t
         } else {
             1.0 - t * (0.5 - t / 3.0)
@@ -314,7 +315,7 @@ impl PowerCurve {
     /// The smallest area for which a draw of this rank is accepted. It is chosen so that the
     /// accepted interval, which ends at the area of rank + 1/2, is exactly as long as the weight of
     /// the rank.
-    fn accepted_from(self, rank: f64) -> f64 {
+    fn min_accepted_area(self, rank: f64) -> f64 {
         self.area(rank + 0.5) - self.height(rank)
     }
 }
@@ -347,9 +348,9 @@ impl Tail {
         Tail {
             curve,
             last_rank,
-            start_area: curve.accepted_from(first_rank),
+            start_area: curve.min_accepted_area(first_rank),
             end_area: curve.area(last_rank + 0.5),
-            squeeze: second_rank - curve.area_inverse(curve.accepted_from(second_rank)),
+            squeeze: second_rank - curve.area_inverse(curve.min_accepted_area(second_rank)),
         }
     }
 
@@ -373,7 +374,8 @@ impl Tail {
             let x = self.curve.area_inverse(area);
             let rank = self.nearest_rank(x);
 
-            if self.is_within_squeeze(x, rank) || area >= self.curve.accepted_from(f64::from(rank))
+            if self.is_within_squeeze(x, rank)
+                || area >= self.curve.min_accepted_area(f64::from(rank))
             {
                 return rank;
             }
@@ -384,7 +386,7 @@ impl Tail {
     /// A shortcut for [`Tail::sample`] that uses the approximate inverse. Returns `None` if the
     /// error of the approximation could change the rank, or if the draw might be rejected.
     #[inline]
-    fn certain_rank(&self, point: f64, inverse: &InverseApprox) -> Option<u32> {
+    fn try_sample_fast(&self, point: f64, inverse: &InverseApprox) -> Option<u32> {
         let x = inverse.x_at(point);
         let lowest_x = x - x * InverseApprox::MAX_ERROR;
         let highest_x = x + x * InverseApprox::MAX_ERROR;
@@ -446,12 +448,12 @@ impl InverseApprox {
         let fourth = s * (2.0 * s - 1.0) * (3.0 * s - 2.0) / 24.0;
         let fifth = fourth * (4.0 * s - 3.0) / 5.0;
 
-        let area_of_segment = (to_area - from_area) / SEGMENTS as f64;
+        let segment_area = (to_area - from_area) / SEGMENTS as f64;
         let mut segments = Vec::with_capacity(SEGMENTS);
         for index in 0..SEGMENTS {
-            let area = from_area + (index as f64 + 0.5) * area_of_segment;
+            let area = from_area + (index as f64 + 0.5) * segment_area;
             let base = 1.0 + (1.0 - s) * area;
-            let width = area_of_segment / base;
+            let width = segment_area / base;
 
             // In a narrow segment, each omitted term is smaller than the one before it.
             let is_narrow = width.abs() < 0.1 / s.max(1.0);
@@ -507,7 +509,7 @@ mod tests {
 
     /// p(i) = i^-s / Σ j^-s. Checks the shares of the first ten ranks, of the second half and of
     /// the tail, within four standard deviations.
-    fn check_sampled_shares(ranks: u32, exponent: f64) {
+    fn check_sampled_frequencies(ranks: u32, exponent: f64) {
         let zipf = Zipf::new(ranks, exponent);
         let mut rng = RngStream::for_trial(5, ranks).rng();
         let mut counts = vec![0u32; ranks as usize + 1];
@@ -534,10 +536,10 @@ mod tests {
 
     /// For exponents below, at, next to and above 1, and for ranks within and beyond the table.
     #[test]
-    fn sampled_shares_match_the_distribution() {
+    fn samples_match_distribution() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.3, 3.0, 20.0] {
             for ranks in [1, 2, 50, TABLE_RANKS, TABLE_RANKS + 1, 100_000] {
-                check_sampled_shares(ranks, exponent);
+                check_sampled_frequencies(ranks, exponent);
             }
         }
     }
@@ -545,14 +547,14 @@ mod tests {
     /// For ranks beyond the table, a certain result must equal the exact one, for any exponent.
     /// Most ranks must have a certain result.
     #[test]
-    fn certain_ranks_equal_the_exact_ones() {
+    fn fast_path_matches_exact_sampler() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.000_002, 1.3, 3.0, 20.0] {
             for ranks in [TABLE_RANKS + 1, 100_000, 1_000_000, 100_000_000] {
                 let zipf = Zipf::new(ranks, exponent);
                 let inverse = zipf.inverse.as_ref().unwrap();
                 let mut rng = RngStream::for_trial(6, ranks).rng();
 
-                let mut certain = 0;
+                let mut fast_path_hits = 0;
                 for draw in 0..DRAWS {
                     // The first points are evenly spaced and include both ends.
                     let point = if draw < 100 {
@@ -560,17 +562,17 @@ mod tests {
                     } else {
                         rng.random()
                     };
-                    if let Some(rank) = zipf.tail.certain_rank(point, inverse) {
+                    if let Some(rank) = zipf.tail.try_sample_fast(point, inverse) {
                         let exact = zipf.tail.sample(point, &mut rng);
                         assert_eq!(rank, exact, "s {exponent}, n {ranks}");
-                        certain += 1;
+                        fast_path_hits += 1;
                     }
                 }
 
-                let share = f64::from(certain) / f64::from(DRAWS);
+                let hit_rate = f64::from(fast_path_hits) / f64::from(DRAWS);
                 assert!(
-                    share > 0.85 || exponent > 1.1,
-                    "s {exponent}, n {ranks}: {share}"
+                    hit_rate > 0.85 || exponent > 1.1,
+                    "s {exponent}, n {ranks}: {hit_rate}"
                 );
             }
         }
@@ -579,7 +581,7 @@ mod tests {
     /// Drawing many ranks gives the same ranks as drawing one after another, and leaves the
     /// generators in the same state.
     #[test]
-    fn ranks_do_not_depend_on_how_many_are_drawn_together() {
+    fn batch_matches_individual_samples() {
         for (ranks, exponent) in [
             (1, 0.99),
             (TABLE_RANKS, 0.99),
@@ -593,7 +595,7 @@ mod tests {
 
             let mut batch_rngs = single_rngs.clone();
             let mut batch_ranks = vec![0; batch_rngs.len()];
-            zipf.sample_each(&mut batch_rngs, |index, rank| batch_ranks[index] = rank);
+            zipf.sample_batch(&mut batch_rngs, |index, rank| batch_ranks[index] = rank);
 
             for (index, rng) in single_rngs.iter_mut().enumerate() {
                 assert_eq!(zipf.sample(rng), batch_ranks[index]);
@@ -604,7 +606,7 @@ mod tests {
 
     /// Compared with the direct sum. The tolerance assumes a total weight of at least 1.
     #[test]
-    fn totals_match_the_direct_sum() {
+    fn tail_weight_matches_direct_sum() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.3, 3.0] {
             let sum = total_weight(4097..=1_000_000, exponent);
             let total = Tail::new(PowerCurve { exponent }, 4097, 1_000_000).weight_after(4096);

@@ -6,17 +6,17 @@
 //! it, and if thinned hits still keep the hot ones there.
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
-use edgelag_model::cache::{Capacity, EvictionSpec, Limit, Tier};
+use edgelag_model::cache::{Capacity, CapacityLimit, EvictionSpec, Tier};
 use edgelag_model::case::{CacheGroup, Case, KeyMix};
 
-use crate::start::requests_to_fill;
-use crate::tuning::{ENTRIES_OF_A_QUEUE, TURNOVERS};
+use crate::steady_state::requests_to_fill;
+use crate::tuning::{MIN_ENTRIES_PER_QUEUE, TURNOVERS};
 
 /// S3-FIFO keeps new entries in a queue with this share of the capacity.
-const SMALL_QUEUE: f64 = 0.1;
+const SMALL_QUEUE_FRACTION: f64 = 0.1;
 
 /// The limited caches that the keys of each namespace pass.
-pub(super) struct Capacities<'a> {
+pub(super) struct CacheCapacities<'a> {
     case: &'a Case,
     by_namespace: Vec<Vec<LimitedCache>>,
 }
@@ -30,21 +30,21 @@ struct LimitedCache {
     entries: f64,
     /// Operations per second at the locations that it serves, divided among the sub-caches: those
     /// of all namespaces that share it, and the gets of this one.
-    all_requests: f64,
-    own_gets: f64,
+    total_request_rate: f64,
+    namespace_get_rate: f64,
 }
 
-impl<'a> Capacities<'a> {
-    pub(super) fn new(case: &'a Case) -> Capacities<'a> {
-        let mut capacities = Capacities {
+impl<'a> CacheCapacities<'a> {
+    pub(super) fn new(case: &'a Case) -> CacheCapacities<'a> {
+        let mut capacities = CacheCapacities {
             case,
             by_namespace: vec![Vec::new(); case.namespaces.len()],
         };
         let limits_local_caches = case
             .namespaces
             .iter()
-            .any(|it| it.own_limited_caches(Tier::Local).is_some());
-        if !case.limits_caches() && !limits_local_caches {
+            .any(|namespace| namespace.dedicated_limited_caches(Tier::Local).is_some());
+        if !case.has_limited_caches() && !limits_local_caches {
             return capacities;
         }
 
@@ -61,26 +61,26 @@ impl<'a> Capacities<'a> {
     /// limited.
     fn add_caches(&mut self, loads: &Loads, tier: Tier, at: LocationIx) {
         let case = self.case;
-        let served: Vec<Load> = (0..case.namespaces.len())
+        let namespace_loads: Vec<Load> = (0..case.namespaces.len())
             .map(|position| loads.served_by(case, position, tier, at))
             .collect();
-        let of_all: f64 = served.iter().map(|load| load.operations).sum();
+        let total_rate: f64 = namespace_loads.iter().map(|load| load.operations).sum();
 
-        for (position, own) in served.into_iter().enumerate() {
-            if own.operations > 0.0
-                && let Some(limited) = case.namespaces[position].limited_caches(tier, at)
+        for (position, load) in namespace_loads.into_iter().enumerate() {
+            if load.operations > 0.0
+                && let Some(caches) = case.namespaces[position].limited_caches(tier, at)
             {
-                let operations = if limited.is_shared {
-                    of_all
+                let operations = if caches.is_shared {
+                    total_rate
                 } else {
-                    own.operations
+                    load.operations
                 };
                 self.by_namespace[position].push(LimitedCache {
                     tier,
-                    capacity: limited.capacity,
-                    entries: limited.entries,
-                    all_requests: operations / f64::from(limited.count),
-                    own_gets: own.gets / f64::from(limited.count),
+                    capacity: caches.capacity,
+                    entries: caches.entries,
+                    total_request_rate: operations / f64::from(caches.count),
+                    namespace_get_rate: load.gets / f64::from(caches.count),
                 });
             }
         }
@@ -95,23 +95,25 @@ impl<'a> Capacities<'a> {
         }
 
         // Large values take most of the room, so they count most.
-        let size = self.case.namespaces[namespace].catalog.size_of_a_byte();
+        let size = self.case.namespaces[namespace]
+            .catalog
+            .length_biased_mean_size();
         let mut widest = f64::INFINITY;
         for cache in caches {
             let entries = match cache.capacity.limit {
-                Limit::Entries(entries) => entries as f64,
-                Limit::Bytes(bytes) => bytes as f64 / size.max(1.0),
+                CapacityLimit::Entries(entries) => entries as f64,
+                CapacityLimit::Bytes(bytes) => bytes as f64 / size.max(1.0),
             };
-            widest = widest.min(entries * cache.shortest_queue() / ENTRIES_OF_A_QUEUE);
+            widest = widest.min(entries * cache.probation_fraction() / MIN_ENTRIES_PER_QUEUE);
         }
         (widest as u32).max(1)
     }
 
     /// The shortest time in seconds within which a hit must follow the last one, so that a cache of
     /// the first tier does not evict the entry before it expires; infinite if hits do not matter.
-    pub(super) fn seconds_to_use(&self, index: NamespaceIx) -> f64 {
+    pub(super) fn max_idle_seconds(&self, index: NamespaceIx) -> f64 {
         let namespace = &self.case.namespaces[index];
-        let Some(rules) = namespace.first_rules() else {
+        let Some(rules) = namespace.first_tier_spec() else {
             return f64::INFINITY;
         };
         let lifetime = rules.lifetimes().max_served_on_error();
@@ -123,12 +125,12 @@ impl<'a> Capacities<'a> {
             }
 
             // At worst, each request brings a new entry.
-            let requests = cache.all_requests * self.case.highest_factor();
-            let in_queue = cache.entries * cache.shortest_queue() / requests;
+            let requests = cache.total_request_rate * self.case.max_peak_factor();
+            let residence_time = cache.entries * cache.probation_fraction() / requests;
             let seconds = match cache.capacity.eviction {
                 EvictionSpec::Fifo => f64::INFINITY,
-                EvictionSpec::Lru if in_queue > lifetime.as_secs_f64() => f64::INFINITY,
-                EvictionSpec::Lru | EvictionSpec::S3Fifo => in_queue,
+                EvictionSpec::Lru if residence_time > lifetime.as_secs_f64() => f64::INFINITY,
+                EvictionSpec::Lru | EvictionSpec::S3Fifo => residence_time,
                 // The next miss can evict a new entry. Such a case is not sampled.
                 EvictionSpec::Sieve | EvictionSpec::Lfu => 0.0,
             };
@@ -143,15 +145,19 @@ impl<'a> Capacities<'a> {
         for (position, caches) in self.by_namespace.iter().enumerate() {
             let index = NamespaceIx::from_position(position);
             let key_count = self.case.namespaces[index].catalog.count() as f64;
-            let shared = caches.iter().filter(|cache| cache.tier != Tier::Local);
-            let Some(entries) = shared.clone().map(|it| it.entries).reduce(f64::max) else {
+            let shared_caches = caches.iter().filter(|cache| cache.tier != Tier::Local);
+            let Some(entries) = shared_caches
+                .clone()
+                .map(|cache| cache.entries)
+                .reduce(f64::max)
+            else {
                 continue;
             };
 
             let keys = KeyMix::for_reads(self.case, index);
             let requests = TURNOVERS * requests_to_fill(entries, &keys, key_count);
-            let slowest = shared.map(|cache| cache.own_gets);
-            if slowest.fold(f64::INFINITY, f64::min) * time.as_secs_f64() < requests {
+            let get_rates = shared_caches.map(|cache| cache.namespace_get_rate);
+            if get_rates.fold(f64::INFINITY, f64::min) * time.as_secs_f64() < requests {
                 return false;
             }
         }
@@ -161,9 +167,9 @@ impl<'a> Capacities<'a> {
 
 impl LimitedCache {
     /// The share of the capacity that a new entry passes before it can be evicted.
-    fn shortest_queue(&self) -> f64 {
+    fn probation_fraction(&self) -> f64 {
         match self.capacity.eviction {
-            EvictionSpec::S3Fifo | EvictionSpec::Sieve | EvictionSpec::Lfu => SMALL_QUEUE,
+            EvictionSpec::S3Fifo | EvictionSpec::Sieve | EvictionSpec::Lfu => SMALL_QUEUE_FRACTION,
             EvictionSpec::Fifo | EvictionSpec::Lru => 1.0,
         }
     }
@@ -182,7 +188,7 @@ struct Load {
 impl Loads {
     fn new(case: &Case) -> Loads {
         let mut rates = vec![vec![Load::default(); case.locations.len()]; case.namespaces.len()];
-        for clients in &case.populations {
+        for clients in &case.client_groups {
             for stream in &clients.streams {
                 let rates = &mut rates[clients.namespace][stream.location];
                 rates.operations += stream.per_second;

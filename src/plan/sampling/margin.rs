@@ -8,23 +8,23 @@
 use std::ops::Range;
 
 use edgelag_base::{Duration, NamespaceIx, Time};
-use edgelag_model::case::{Case, Delays, Population};
-use edgelag_model::faults::{Fault, FaultEffect, LinkImpairment, Schedule};
+use edgelag_model::case::{Case, ClientGroup, Delays};
+use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, LinkImpairment};
 
-use crate::start::memory;
-use crate::tuning::{MIN_MARGIN, WRITES_AT_THE_LIMIT};
+use crate::steady_state::memory_horizon;
+use crate::tuning::{MIN_MARGIN, THROTTLED_WRITES_PER_MARGIN};
 
 /// The one-way delay to the other side of the world.
-const LONGEST_TRIP: Duration = Duration::from_millis(200);
+const MAX_ONE_WAY_DELAY: Duration = Duration::from_millis(200);
 
 /// Returns the time after which clients, caches, and replicas no longer show that traffic paused.
 pub(super) fn margin(case: &Case) -> Duration {
     let mut margin = MIN_MARGIN;
     for index in case.namespace_indices() {
         let sources = case.streams_into(index).map(|changes| changes.source);
-        let mut time = memory(case, index).max(MIN_MARGIN);
+        let mut time = memory_horizon(case, index).max(MIN_MARGIN);
         for namespace in sources.chain([index]) {
-            time += spread_of_write(case, namespace);
+            time += write_propagation_time(case, namespace);
         }
         margin = margin.max(time);
 
@@ -32,7 +32,7 @@ pub(super) fn margin(case: &Case) -> Duration {
             .quota
             .and_then(|quota| quota.writes_per_key)
         {
-            let seconds = WRITES_AT_THE_LIMIT * limit.burst() / limit.as_per_second();
+            let seconds = THROTTLED_WRITES_PER_MARGIN * limit.burst() / limit.as_per_second();
             margin = margin.max(Duration::from_secs_f64(seconds));
         }
     }
@@ -40,14 +40,14 @@ pub(super) fn margin(case: &Case) -> Duration {
 }
 
 /// How long a fault of this `length` keeps acting after its end, before things begin to recover.
-pub(super) fn aftermath(case: &Case, fault: &Fault, length: Duration) -> Duration {
-    let of_effect = match &fault.effect {
+pub(super) fn recovery_delay(case: &Case, fault: &Fault, length: Duration) -> Duration {
+    let effect_delay = match &fault.effect {
         FaultEffect::Clock { ahead, drift, .. } => {
             Duration::from_nanos_f64(ahead.abs() + drift.abs() * length.as_nanos() as f64)
         }
         FaultEffect::Slow { added, .. } => *added,
         FaultEffect::Link { impairment, .. } => match *impairment {
-            LinkImpairment::Slow { added, factor } => added + LONGEST_TRIP.mul_f64(factor),
+            LinkImpairment::Slow { added, factor } => added + MAX_ONE_WAY_DELAY.mul_f64(factor),
             LinkImpairment::Down | LinkImpairment::Lossy(_) => time_to_catch_up(case, length),
         },
         FaultEffect::Site { .. } | FaultEffect::Replicas { .. } => time_to_catch_up(case, length),
@@ -58,7 +58,7 @@ pub(super) fn aftermath(case: &Case, fault: &Fault, length: Duration) -> Duratio
         .iter()
         .filter_map(|namespace| namespace.policy.election()?.failback)
         .max();
-    of_effect + fault.detection_time + failback.unwrap_or_default()
+    effect_delay + fault.detection_time + failback.unwrap_or_default()
 }
 
 /// The times in which a write can be caught by the start of a fault: from when it would still be on
@@ -67,22 +67,24 @@ pub(super) fn writes_in_flight(case: &Case) -> Vec<Range<Time>> {
     let mut windows = Vec::new();
     for index in case
         .namespace_indices()
-        .filter(|&it| case.write_rate(it) > 0.0)
+        .filter(|&index| case.write_rate(index) > 0.0)
     {
         let namespace = &case.namespaces[index];
-        let on_its_way = spread_of_write(case, index)
+        let flight_time = write_propagation_time(case, index)
             + Delays::planned(case, index).clock_skew
-            + LONGEST_TRIP
-            + LONGEST_TRIP;
+            + MAX_ONE_WAY_DELAY
+            + MAX_ONE_WAY_DELAY;
         let election = namespace
             .policy
             .election()
-            .map_or(Duration::ZERO, |it| it.timeout + it.timeout);
+            .map_or(Duration::ZERO, |election| {
+                election.timeout + election.timeout
+            });
 
         for (_, fault) in case.faults_affecting(index) {
-            if let Schedule::At { from, .. } = fault.schedule {
+            if let FaultSchedule::At { from, .. } = fault.schedule {
                 let end = from + fault.detection_time + election;
-                windows.push(from.earlier_by(on_its_way).max(Time::ZERO)..end.min(case.duration));
+                windows.push(from.earlier_by(flight_time).max(Time::ZERO)..end.min(case.duration));
             }
         }
     }
@@ -100,25 +102,25 @@ pub(super) fn writes_in_flight(case: &Case) -> Vec<Range<Time>> {
 }
 
 /// How long replicas can need for the writes that they have missed in this time.
-fn time_to_catch_up(case: &Case, missed: Duration) -> Duration {
-    let seconds = missed.as_secs_f64() * case.highest_factor();
+fn time_to_catch_up(case: &Case, downtime: Duration) -> Duration {
+    let seconds = downtime.as_secs_f64() * case.max_peak_factor();
 
     let mut longest = Duration::ZERO;
     for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
         let sources = case.streams_into(index).map(|changes| changes.source);
-        let writers = sources.chain([index]).flat_map(|it| case.clients(it));
-        let writes = seconds * writers.map(Population::writes_per_second).sum::<f64>();
+        let writers = sources.chain([index]).flat_map(|index| case.clients(index));
+        let writes = seconds * writers.map(ClientGroup::writes_per_second).sum::<f64>();
 
         let namespace = &case.namespaces[index];
         let transfer = namespace.catch_up.transfer_time(writes as u64);
-        longest = longest.max(transfer + namespace.policy.wait_for_hints());
+        longest = longest.max(transfer + namespace.policy.max_hint_delay());
     }
     longest
 }
 
 /// Returns how long a write can still reach replicas and caches, or win against later writes
 /// because clocks drift.
-fn spread_of_write(case: &Case, index: NamespaceIx) -> Duration {
+fn write_propagation_time(case: &Case, index: NamespaceIx) -> Duration {
     let delays = Delays::planned(case, index);
     let replication = match delays.replication {
         // Only its author knows its lags, and has chosen the warm-up by them.

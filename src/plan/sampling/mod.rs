@@ -1,12 +1,12 @@
-//! Plans the [`Sample`] of a large case: how much time, and which keys, its trials can afford.
+//! Plans the [`SamplingPlan`] of a large case: how much time, and which keys, its trials can afford.
 //!
 //! Every plan gives the right expectation; a good one gives narrow intervals. Long windows are
 //! better than many keys, because margins are wasted and the few hottest keys cause most of the
 //! variance. So time gets as much as the coarsest sample of keys can afford with half of the
 //! operations, and further keys use up the rest.
 
+mod access_rates;
 mod capacities;
-mod demand;
 mod margin;
 mod periods;
 pub(crate) mod queues;
@@ -14,23 +14,23 @@ mod strata;
 mod weights;
 
 use edgelag_base::{Duration, NamespaceIx, Time};
-use edgelag_model::case::{Case, IncidentKind, Population, Sample};
+use edgelag_model::case::{Case, ClientGroup, IncidentKind, SamplingPlan};
 use edgelag_model::hedge_delay::HedgeAfter;
 
-use capacities::Capacities;
-use demand::{Demands, Group};
+use access_rates::{ItemTraffic, NamespaceGroup};
+use capacities::CacheCapacities;
 use periods::{Calendar, Schedule};
 use strata::Allocation;
 
 use crate::sampling::queues::QueueForecast;
-use crate::start::cache_settling_time;
-use crate::tuning::{FEW_WRITES, LEAST_SAVING, OPERATIONS_OF_A_HEDGER, SAMPLED_OPERATIONS};
+use crate::steady_state::cache_settling_time;
+use crate::tuning::{FEW_WRITES, MIN_SPEEDUP, OPERATIONS_PER_HEDGER, SAMPLED_OPERATIONS};
 
 /// The sample with which a trial does the work of about `operations`, or the smallest true one if
 /// that is larger. `None` if it would save less than half of the work.
 ///
 /// The case must have no obstacle to sampling.
-pub(crate) fn plan(case: &Case, operations: f64) -> Option<Sample> {
+pub(crate) fn plan(case: &Case, operations: f64) -> Option<SamplingPlan> {
     let operations = operations.max(work_for_hedges(case));
     if case.operations() <= operations {
         return None;
@@ -41,46 +41,46 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<Sample> {
         case,
         has_busy_queues,
         operations,
-        demands: Demands::new(case),
-        capacities: Capacities::new(case),
+        traffic: ItemTraffic::new(case),
+        capacities: CacheCapacities::new(case),
         calendar: Calendar::new(case, has_busy_queues),
     };
 
-    let mut plain = planner.sample(planner.longest_affordable_windows())?;
-    if has_few_writes(case, &plain)
+    let mut base_plan = planner.build_plan(planner.longest_affordable_windows())?;
+    if has_few_writes(case, &base_plan)
         && case.may_split_rare_writes()
-        && let Some(paired) = planner
+        && let Some(paired_plan) = planner
             .pairs_for_rare_writes()
-            .and_then(|it| planner.sample(it))
-        && !crowds_logs(case, &paired)
-        && !repeats_writes(case, &paired)
+            .and_then(|schedule| planner.build_plan(schedule))
+        && !congests_logs(case, &paired_plan)
+        && !repeats_writes(case, &paired_plan)
     {
-        return Some(paired);
+        return Some(paired_plan);
     }
 
-    oversample_rare_flows(case, &mut plain);
-    planner.cover_cold_start(&mut plain);
-    Some(plain)
+    oversample_rare_flows(case, &mut base_plan);
+    planner.cover_cold_start(&mut base_plan);
+    Some(base_plan)
 }
 
 /// Gives the flows that a sample would hardly see their own keys, and adds the work for those.
-fn oversample_rare_flows(case: &Case, sample: &mut Sample) {
+fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
     /// Ten trials with this many flows give a failure rate to about three points.
-    const ENOUGH_FLOWS: f64 = 100.0;
+    const TARGET_FLOWS: f64 = 100.0;
 
-    let plain_operations = sample.operations;
+    let base_operations = sample.operations;
     for (index, flow) in case.indexed_flows() {
-        let clients = &case.populations[flow.steps[0].population];
-        let items = &sample.items[sample.namespaces[clients.namespace].items];
-        let drawn = items.drawn_count() as f64;
+        let clients = &case.client_groups[flow.steps[0].client_group];
+        let items = &sample.items[sample.namespaces[clients.namespace].strata_index];
+        let sampled_items = items.drawn_count() as f64;
 
         let rate = clients.operations_per_second();
-        let sampled_fraction = drawn / f64::from(items.count);
-        let is_rare = rate * sample.measured_span().as_secs_f64() * sampled_fraction < ENOUGH_FLOWS;
+        let sampled_fraction = sampled_items / f64::from(items.count);
+        let is_rare = rate * sample.measured_span().as_secs_f64() * sampled_fraction < TARGET_FLOWS;
 
         // Thinned reads bypass the arrivals that oversampling replaces.
-        let is_thinned = rate >= sample.namespaces[clients.namespace].thinned_reads
-            && case.may_thin_reads_of(clients);
+        let is_thinned = rate >= sample.namespaces[clients.namespace].thinned_read_rate
+            && case.may_thin_reads(clients);
         let is_poisson = clients
             .streams
             .iter()
@@ -89,14 +89,14 @@ fn oversample_rare_flows(case: &Case, sample: &mut Sample) {
         let has_one_item = flow.steps.iter().all(|step| step.item_draw == 0);
         if is_rare && is_poisson && has_one_item && !is_thinned && sampled_fraction < 1.0 {
             let flows = rate * case.duration.as_secs_f64();
-            sample.operations += plain_operations * (flows / drawn).min(1.0);
+            sample.operations += base_operations * (flows / sampled_items).min(1.0);
             sample.rare_flows.push(index);
         }
     }
 }
 
 /// Returns the operations that even the coarsest sample of keys needs for this much unbroken time.
-pub(crate) fn least_operations(case: &Case, seconds: f64) -> f64 {
+pub(crate) fn min_operations(case: &Case, seconds: f64) -> f64 {
     let schedule = Schedule {
         periods: Vec::new(),
         simulated_seconds: seconds,
@@ -105,21 +105,21 @@ pub(crate) fn least_operations(case: &Case, seconds: f64) -> f64 {
     };
     let allocation = Allocation::new(
         case,
-        &Demands::new(case),
-        &Capacities::new(case),
+        &ItemTraffic::new(case),
+        &CacheCapacities::new(case),
         &schedule,
         SAMPLED_OPERATIONS,
         false,
     );
-    allocation.least_work() + work_without_sample(case, seconds)
+    allocation.min_work() + unsampled_work(case, seconds)
 }
 
 struct Planner<'a> {
     case: &'a Case,
     /// The work that a trial should have.
     operations: f64,
-    demands: Demands<'a>,
-    capacities: Capacities<'a>,
+    traffic: ItemTraffic<'a>,
+    capacities: CacheCapacities<'a>,
     calendar: Calendar,
     has_busy_queues: bool,
 }
@@ -128,7 +128,7 @@ impl Planner<'_> {
     fn allocation(&self, schedule: &Schedule) -> Allocation {
         Allocation::new(
             self.case,
-            &self.demands,
+            &self.traffic,
             &self.capacities,
             schedule,
             self.operations,
@@ -138,14 +138,14 @@ impl Planner<'_> {
 
     /// The work that the coarsest sample of keys may take. Thinned reads and eventful times take
     /// theirs even with the `smallest` schedule.
-    fn affordable_work(&self, smallest: &Schedule) -> f64 {
-        let least = self.allocation(smallest).least_work();
-        f64::max(self.operations / 2.0, LEAST_SAVING * least)
+    fn schedule_budget(&self, smallest: &Schedule) -> f64 {
+        let min_work = self.allocation(smallest).min_work();
+        f64::max(self.operations / 2.0, MIN_SPEEDUP * min_work)
     }
 
     fn longest_affordable_windows(&self) -> Schedule {
         let shortest = self.calendar.shortest_window();
-        let affordable = self.affordable_work(&self.calendar.with_windows_of(shortest));
+        let budget = self.schedule_budget(&self.calendar.schedule(shortest));
 
         let mut window = self.calendar.longest_window();
         if self.has_busy_queues && (self.case.has_incidents() || self.case.has_daily_curve()) {
@@ -155,11 +155,11 @@ impl Planner<'_> {
             );
         }
         loop {
-            let schedule = self.calendar.with_windows_of(window);
-            if window == shortest || self.allocation(&schedule).least_work() <= affordable {
+            let schedule = self.calendar.schedule(window);
+            if window == shortest || self.allocation(&schedule).min_work() <= budget {
                 return schedule;
             }
-            window = shorter(window).max(shortest);
+            window = shrink_window(window).max(shortest);
         }
     }
 
@@ -167,16 +167,16 @@ impl Planner<'_> {
     fn time_for(&self, operations: f64) -> Duration {
         let rate: f64 = self
             .case
-            .populations
+            .client_groups
             .iter()
-            .map(Population::operations_per_second)
+            .map(ClientGroup::operations_per_second)
             .sum();
         Duration::from_secs_f64(operations / rate)
     }
 
     /// Simulates all traffic right after a cold start, if the keys outside the sample can then drop
     /// out without a trace. They can't if they take up cache space or have to catch up.
-    fn cover_cold_start(&self, sample: &mut Sample) {
+    fn cover_cold_start(&self, sample: &mut SamplingPlan) {
         let case = self.case;
         let is_cold = case
             .timed_incidents()
@@ -187,7 +187,7 @@ impl Planner<'_> {
             .all(|index| self.capacities.widest_stratum(index) == u32::MAX);
         // A schedule only ever runs on the sampled keys.
         let has_schedule = case
-            .populations
+            .client_groups
             .iter()
             .flat_map(|clients| &clients.streams)
             .any(|stream| stream.process.interval_per_key().is_some());
@@ -206,32 +206,39 @@ impl Planner<'_> {
     /// As many pairs as the popular keys have writes, as far as they are affordable. Further ones
     /// would bring no more writes, but cost keys.
     fn pairs_for_rare_writes(&self) -> Option<Schedule> {
-        let rates = self.demands.groups.iter().map(Group::highest_write_rate);
+        let rates = self
+            .traffic
+            .groups
+            .iter()
+            .map(NamespaceGroup::highest_write_rate);
         let writes = rates.fold(0.0, f64::max) * self.case.duration.as_secs_f64();
 
-        let mut schedules = self.calendar.in_pairs(self.case.duration).into_iter();
-        let mut chosen = schedules.next()?;
-        let affordable = self.affordable_work(&chosen);
+        let mut schedules = self
+            .calendar
+            .paired_schedules(self.case.duration)
+            .into_iter();
+        let mut best = schedules.next()?;
+        let budget = self.schedule_budget(&best);
         for schedule in schedules {
-            let pairs = (chosen.periods.len() / 2) as f64;
-            if pairs >= writes || self.allocation(&schedule).least_work() > affordable {
+            let pairs = (best.periods.len() / 2) as f64;
+            if pairs >= writes || self.allocation(&schedule).min_work() > budget {
                 break;
             }
-            chosen = schedule;
+            best = schedule;
         }
-        Some(chosen)
+        Some(best)
     }
 
     /// The sample with this schedule; `None` if it would save less than half of the work.
-    fn sample(&self, schedule: Schedule) -> Option<Sample> {
+    fn build_plan(&self, schedule: Schedule) -> Option<SamplingPlan> {
         let allocation = self.allocation(&schedule);
 
         // The coarsest sample has hardly any of the many rarely used keys, so they always get their
         // half.
-        let with_rare_keys = allocation.least_work() + self.operations / 2.0;
-        let density = allocation.density_for(self.operations.max(with_rare_keys));
+        let work_with_tail = allocation.min_work() + self.operations / 2.0;
+        let density = allocation.density_for(self.operations.max(work_with_tail));
         let work = allocation.work_at(density)
-            + work_without_sample(self.case, self.case.simulated_span().as_secs_f64());
+            + unsampled_work(self.case, self.case.simulated_span().as_secs_f64());
         if work > self.case.operations() / 2.0 {
             return None;
         }
@@ -242,7 +249,7 @@ impl Planner<'_> {
             .case
             .namespace_indices()
             .map(|index| cache_settling_time(self.case, index));
-        let mut sample = Sample {
+        let mut sample = SamplingPlan {
             fills_caches: !has_gaps || self.capacities.fill_within(margin),
             items: allocation.strata_at(density),
             namespaces: allocation.into_namespaces(),
@@ -256,52 +263,61 @@ impl Planner<'_> {
             operations: work,
             weights: Vec::new(),
         };
-        sample.weights = weights::typical_weights(&self.demands, &sample);
+        sample.weights = weights::typical_weights(&self.traffic, &sample);
         Some(sample)
     }
 }
 
 /// Whether the stale reads of some namespace would rest on few writes in each trial.
-fn has_few_writes(case: &Case, sample: &Sample) -> bool {
+fn has_few_writes(case: &Case, sample: &SamplingPlan) -> bool {
     let seconds = sample.measured_span().as_secs_f64();
     let mut rates = case
         .namespace_indices()
-        .filter_map(|it| case.effective_write_rate(it));
+        .filter_map(|index| case.effective_write_rate(index));
     rates.any(|rate| rate * seconds < FEW_WRITES)
 }
 
 /// Whether a periodic writer could write twice in a window. A sample draws at most one such write.
-fn repeats_writes(case: &Case, sample: &Sample) -> bool {
-    let window = sample.rare_writes.map_or(0.0, |it| it.padded_window);
-    let writers = case.namespace_indices().flat_map(|it| case.writers(it));
-    let streams = writers.flat_map(|it| &case.arriving(it).streams);
-    let mut periods = streams.filter_map(|it| it.process.period());
+fn repeats_writes(case: &Case, sample: &SamplingPlan) -> bool {
+    let window = sample
+        .rare_writes
+        .map_or(0.0, |rare_writes| rare_writes.padded_window);
+    let writers = case
+        .namespace_indices()
+        .flat_map(|index| case.writers(index));
+    let streams = writers.flat_map(|group| &case.arrival_source(group).streams);
+    let mut periods = streams.filter_map(|stream| stream.process.period());
     periods.any(|period| period.as_secs_f64() < 2.0 * window)
 }
 
 /// Whether the additional writes of a sample would often wait for one another in a log.
-fn crowds_logs(case: &Case, sample: &Sample) -> bool {
+fn congests_logs(case: &Case, sample: &SamplingPlan) -> bool {
     /// The share of the writes that may follow another one within the p99 of the jitter.
-    const MAX_FOLLOWERS: f64 = 0.1;
+    const MAX_BLOCKED_FRACTION: f64 = 0.1;
 
-    let jitter = case.network.rare_extra_delay(100.0).as_secs_f64();
+    let jitter = case.network.extra_delay_tail_bound(100.0).as_secs_f64();
     let simulated_rate =
-        |index: NamespaceIx| case.write_rate(index) / sample.weights[index].writes.of_simulated;
+        |index: NamespaceIx| case.write_rate(index) / sample.weights[index].writes.arithmetic;
     case.namespace_indices().any(|index| {
-        let added = simulated_rate(index) - case.write_rate(index);
-        case.namespaces[index].policy.keeps_message_order() && added * jitter > MAX_FOLLOWERS
+        let extra_rate = simulated_rate(index) - case.write_rate(index);
+        case.namespaces[index].policy.keeps_message_order()
+            && extra_rate * jitter > MAX_BLOCKED_FRACTION
     })
 }
 
 /// The operations that every trial has in full: isolated writes, and periodic arrivals, all of
 /// which must be drawn to find those on the keys of the sample.
-fn work_without_sample(case: &Case, seconds: f64) -> f64 {
+fn unsampled_work(case: &Case, seconds: f64) -> f64 {
     let mut work = 0.0;
     for namespace in &case.namespaces {
         work += namespace.visibility.isolated_writes as f64;
     }
 
-    for stream in case.populations.iter().flat_map(|clients| &clients.streams) {
+    for stream in case
+        .client_groups
+        .iter()
+        .flat_map(|clients| &clients.streams)
+    {
         if stream.process.period().is_some() {
             work += stream.per_second * seconds;
         }
@@ -313,7 +329,7 @@ fn work_without_sample(case: &Case, seconds: f64) -> f64 {
 /// hedge.
 pub fn work_for_hedges(case: &Case) -> f64 {
     let mut hedgers = 0;
-    for clients in &case.populations {
+    for clients in &case.client_groups {
         let after = clients.hedge.map(|hedge| hedge.after);
         if matches!(after, Some(HedgeAfter::Quantile(_))) {
             hedgers += clients.at.len();
@@ -324,17 +340,17 @@ pub fn work_for_hedges(case: &Case) -> f64 {
             hedgers += namespace.placement.at.len();
         }
     }
-    OPERATIONS_OF_A_HEDGER * hedgers as f64
+    OPERATIONS_PER_HEDGER * hedgers as f64
 }
 
 /// Returns, for each namespace, the most keys that one sampled key can represent in its caches.
 pub fn widest_strata(case: &Case) -> Vec<u32> {
-    let capacities = Capacities::new(case);
+    let capacities = CacheCapacities::new(case);
     case.namespace_indices()
         .map(|index| capacities.widest_stratum(index))
         .collect()
 }
 
-fn shorter(window: Duration) -> Duration {
+fn shrink_window(window: Duration) -> Duration {
     Duration::from_nanos(window.as_nanos() / 3 * 2)
 }

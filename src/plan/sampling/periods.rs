@@ -3,19 +3,19 @@
 use std::ops::Range;
 
 use edgelag_base::{Duration, Time};
-use edgelag_model::case::{Case, RareWrites, SLICES, SampledPeriod, Timing, slice_width};
+use edgelag_model::case::{Case, IncidentTiming, RareWrites, SLICES, SampledPeriod, slice_width};
 
-use super::margin::{aftermath, margin, writes_in_flight};
-use crate::situations::peak_utilization;
-use crate::start::backlog_factor;
-use crate::tuning::{LONGEST_DAILY_PERIOD, MARGINS_TO_RECOVER};
+use super::margin::{margin, recovery_delay, writes_in_flight};
+use crate::load_conditions::peak_utilization;
+use crate::steady_state::backlog_factor;
+use crate::tuning::{MAX_DAILY_PERIOD, RECOVERY_MARGINS};
 
 /// Which parts of the duration of a case are calm.
 pub(super) struct Calendar {
     /// See [`Sample::margin`](edgelag_model::case::Sample::margin).
     pub(super) margin: Duration,
     /// When the first clients begin.
-    begins: Time,
+    starts_at: Time,
     /// How long the last clients continue after the measured time.
     cooldown: Duration,
     periods: Vec<UnweightedPeriod>,
@@ -25,7 +25,7 @@ pub(super) struct Calendar {
 struct UnweightedPeriod {
     slices: Range<usize>,
     times: Range<Time>,
-    is_calm: bool,
+    is_steady: bool,
 }
 
 /// The periods of a sample, with the time that they take.
@@ -41,14 +41,14 @@ pub(super) struct Schedule {
 impl Calendar {
     pub(super) fn new(case: &Case, has_busy_queues: bool) -> Calendar {
         let margin = margin(case);
-        let eventful = eventful_times(case, margin);
-        let start_of = |slice| start_of_slice(case.duration, slice);
+        let transients = transient_ranges(case, margin);
+        let start_time = |slice| slice_start(case.duration, slice);
 
         let follows_day = case
-            .populations
+            .client_groups
             .iter()
-            .flat_map(|it| &it.streams)
-            .any(|stream| stream.process.follows_day());
+            .flat_map(|group| &group.streams)
+            .any(|stream| stream.process.has_daily_cycle());
 
         // Queues are judged in the busiest hour, so that gets a window of its own.
         let busiest_hours = if has_busy_queues {
@@ -57,20 +57,20 @@ impl Calendar {
             Vec::new()
         };
         let is_busiest = |slice: usize| {
-            let middle = start_of(slice) + slice_width(case.duration).half();
+            let middle = start_time(slice) + slice_width(case.duration).half();
             busiest_hours.iter().any(|hour| hour.contains(&middle))
         };
 
         let mut periods: Vec<UnweightedPeriod> = Vec::new();
         for slice in 0..SLICES {
-            let times = start_of(slice)..start_of(slice + 1);
+            let times = start_time(slice)..start_time(slice + 1);
             let overlaps = |other: &Range<Time>| other.start < times.end && times.start < other.end;
-            let is_calm = !eventful.iter().any(overlaps);
+            let is_steady = !transients.iter().any(overlaps);
 
             if let Some(last) = periods.last_mut()
-                && last.is_calm == is_calm
+                && last.is_steady == is_steady
                 && is_busiest(last.slices.start) == is_busiest(slice)
-                && !(follows_day && times.end.since(last.times.start) > LONGEST_DAILY_PERIOD)
+                && !(follows_day && times.end.since(last.times.start) > MAX_DAILY_PERIOD)
             {
                 last.slices.end = slice + 1;
                 last.times.end = times.end;
@@ -78,14 +78,14 @@ impl Calendar {
                 periods.push(UnweightedPeriod {
                     slices: slice..slice + 1,
                     times,
-                    is_calm,
+                    is_steady,
                 });
             }
         }
 
         Calendar {
             margin,
-            begins: case.begins(),
+            starts_at: case.starts_at(),
             cooldown: case.traffic_end().since(case.duration),
             periods,
         }
@@ -105,18 +105,18 @@ impl Calendar {
     /// Returns a window that leaves most operations to the incidents, and in which a daily curve is
     /// flat. The windows add up to at least `min_total`.
     pub(super) fn window_for_dense_sample(&self, min_total: Duration) -> Duration {
-        let (calm, eventful): (Vec<_>, Vec<_>) =
-            self.periods.iter().partition(|period| period.is_calm);
-        let eventful_nanos: u64 = eventful
+        let (steady_periods, transients): (Vec<_>, Vec<_>) =
+            self.periods.iter().partition(|period| period.is_steady);
+        let transient_nanos: u64 = transients
             .iter()
             .map(|period| period.length().as_nanos())
             .sum();
-        let total = (eventful_nanos / 3).max(min_total.as_nanos());
-        Duration::from_nanos(total / calm.len().max(1) as u64).max(self.shortest_window())
+        let total = (transient_nanos / 3).max(min_total.as_nanos());
+        Duration::from_nanos(total / steady_periods.len().max(1) as u64).max(self.shortest_window())
     }
 
     /// The periods, if each calm one is measured for at least `window`.
-    pub(super) fn with_windows_of(&self, window: Duration) -> Schedule {
+    pub(super) fn schedule(&self, window: Duration) -> Schedule {
         let mut periods = Vec::new();
         let mut simulated = Duration::ZERO;
         let mut gaps = Vec::new();
@@ -127,10 +127,10 @@ impl Calendar {
                 weight: (unweighted.length().as_nanos() / window.as_nanos()).max(1),
             };
 
-            let with_margins = period.window_length() + self.margin + self.margin;
-            if unweighted.is_calm && with_margins < unweighted.length() {
-                simulated += with_margins;
-                gaps.push((unweighted.length() - with_margins).as_secs_f64());
+            let padded_window = period.window_length() + self.margin + self.margin;
+            if unweighted.is_steady && padded_window < unweighted.length() {
+                simulated += padded_window;
+                gaps.push((unweighted.length() - padded_window).as_secs_f64());
             } else {
                 period.weight = 1;
                 simulated += unweighted.length();
@@ -139,7 +139,7 @@ impl Calendar {
         }
 
         if periods[0].weight == 1 {
-            simulated += Time::ZERO.since(self.begins);
+            simulated += Time::ZERO.since(self.starts_at);
         }
         if periods[periods.len() - 1].weight == 1 {
             simulated += self.cooldown;
@@ -154,11 +154,11 @@ impl Calendar {
 
     /// The schedules for [`RareWrites`], by ascending number of periods. There are none unless all
     /// time is calm, and far longer than the margin.
-    pub(super) fn in_pairs(&self, duration: Time) -> Vec<Schedule> {
+    pub(super) fn paired_schedules(&self, duration: Time) -> Vec<Schedule> {
         /// A window must fit into its period, with a pause on either side.
         const MIN_WINDOWS: u64 = 4;
 
-        if !self.periods.iter().all(|period| period.is_calm) {
+        if !self.periods.iter().all(|period| period.is_steady) {
             return Vec::new();
         }
 
@@ -168,18 +168,18 @@ impl Calendar {
 
         let mut schedules = Vec::new();
         for length in lengths.filter(|length| SLICES.is_multiple_of(2 * length)) {
-            let firsts = (0..SLICES).step_by(length);
-            let periods = firsts.map(|first| UnweightedPeriod {
+            let first_slices = (0..SLICES).step_by(length);
+            let periods = first_slices.map(|first| UnweightedPeriod {
                 slices: first..first + length,
-                times: start_of_slice(duration, first)..start_of_slice(duration, first + length),
-                is_calm: true,
+                times: slice_start(duration, first)..slice_start(duration, first + length),
+                is_steady: true,
             });
             let calendar = Calendar {
                 periods: periods.collect(),
                 ..*self
             };
 
-            let mut schedule = calendar.with_windows_of(self.shortest_window());
+            let mut schedule = calendar.schedule(self.shortest_window());
             let windows = schedule.periods.iter().map(|period| period.weight).min();
             if let Some(windows @ MIN_WINDOWS..) = windows {
                 schedule.rare_writes = Some(RareWrites {
@@ -199,45 +199,45 @@ impl UnweightedPeriod {
     }
 }
 
-fn start_of_slice(duration: Time, slice: usize) -> Time {
+fn slice_start(duration: Time, slice: usize) -> Time {
     let start = Time::ZERO + Duration::from_nanos(slice_width(duration).as_nanos() * slice as u64);
     start.min(duration)
 }
 
 /// The times that no window can stand for: the warm-up, a cold start, and incidents until things
 /// have recovered.
-fn eventful_times(case: &Case, margin: Duration) -> Vec<Range<Time>> {
-    let always = Time::ZERO..case.duration;
+fn transient_ranges(case: &Case, margin: Duration) -> Vec<Range<Time>> {
+    let whole_trial = Time::ZERO..case.duration;
     if !case.may_sample_time() {
-        return vec![always];
+        return vec![whole_trial];
     }
 
-    let recovery = Duration::from_nanos(margin.as_nanos().saturating_mul(MARGINS_TO_RECOVER));
-    let mut eventful = writes_in_flight(case);
-    eventful.push(Time::ZERO..case.warmup);
+    let recovery = Duration::from_nanos(margin.as_nanos().saturating_mul(RECOVERY_MARGINS));
+    let mut transients = writes_in_flight(case);
+    transients.push(Time::ZERO..case.warmup);
     if case.starts_cold {
-        eventful.push(Time::ZERO..Time::ZERO + recovery);
+        transients.push(Time::ZERO..Time::ZERO + recovery);
     }
 
     // What has piled up can take as long to clear as it took to arise, and an overload far longer.
     let excess = peak_utilization(case) - 1.0;
     let drain_factor = 1.0 + backlog_factor(case, |_| excess);
     for incident in case.incidents() {
-        let Timing::Fixed(periods) = incident.timing else {
-            return vec![always];
+        let IncidentTiming::Fixed(periods) = incident.timing else {
+            return vec![whole_trial];
         };
         for period in periods {
             let drain_time = Duration::from_nanos_f64(
                 1e9 * drain_factor * period.end.since(period.start).as_secs_f64(),
             );
-            eventful.push(period.start..period.end + recovery.max(drain_time));
+            transients.push(period.start..period.end + recovery.max(drain_time));
         }
     }
 
     for fault in &case.faults {
         if let Some(Range { start, end }) = fault.schedule.fixed_period() {
-            eventful.push(start..end + aftermath(case, fault, end.since(start)) + recovery);
+            transients.push(start..end + recovery_delay(case, fault, end.since(start)) + recovery);
         }
     }
-    eventful
+    transients
 }

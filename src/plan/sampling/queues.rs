@@ -2,11 +2,11 @@
 //! because they measure the load behind caches.
 
 use edgelag_base::Bandwidth;
-use edgelag_model::case::{Case, Load, Population, QueueModel, QueueRules, Resource};
+use edgelag_model::case::{Case, ClientGroup, Load, QueueModel, QueueRules, Resource};
 use edgelag_model::faults::FaultEffect;
 
+use crate::load_conditions::peak_loads;
 use crate::offered_load::{OfferedLoads, estimate_loads};
-use crate::situations::peak_loads;
 use crate::tuning::SAMPLED_OPERATIONS;
 
 /// The estimated loads are lower bounds, so they are raised by this factor.
@@ -51,17 +51,17 @@ impl QueueForecast {
             }
 
             // Headroom would turn a load that risks a storm into an overload, which doesn't.
-            let expected = Load {
+            let expected_load = Load {
                 busy: load.busy / HEADROOM,
                 peak_busy: load.peak_busy / HEADROOM,
                 ..load
             };
             match rules.model(resource, load) {
-                QueueModel::Quiet => QueueForecast::Quiet,
-                QueueModel::Busy if case.hedge_storm(resource, expected).is_none() => {
+                QueueModel::Uncontended => QueueForecast::Quiet,
+                QueueModel::Busy if case.hedge_storm(resource, expected_load).is_none() => {
                     QueueForecast::Busy
                 }
-                QueueModel::Busy | QueueModel::Unknown(_) => QueueForecast::Unknown,
+                QueueModel::Busy | QueueModel::Unmodeled(_) => QueueForecast::Unknown,
             }
         };
         resources
@@ -76,7 +76,7 @@ fn estimated_load(case: &Case, loads: &OfferedLoads, resource: Resource, error: 
         Resource::Servers(station) => {
             let spec = &case.stations[station];
             (
-                loads.stations[station].least_work() / f64::from(spec.sharding.machines),
+                loads.stations[station].lower_bound() / f64::from(spec.sharding.machines),
                 Some(spec.typical_service()),
             )
         }
@@ -84,12 +84,15 @@ fn estimated_load(case: &Case, loads: &OfferedLoads, resource: Resource, error: 
             let bandwidth = case
                 .bandwidth(at)
                 .map_or(f64::INFINITY, Bandwidth::as_bits_per_second);
-            let sizes = case.namespaces.iter().map(|it| it.catalog.mean_size());
+            let sizes = case
+                .namespaces
+                .iter()
+                .map(|namespace| namespace.catalog.mean_size());
             let seconds = sizes.map(|bytes| 8.0 * bytes / bandwidth).reduce(f64::max);
-            (loads.bits[at] / bandwidth, seconds)
+            (loads.egress_bps[at] / bandwidth, seconds)
         }
         Resource::Quota(index, limit) => {
-            let reads = case.clients(index).map(Population::reads_per_second).sum();
+            let reads = case.clients(index).map(ClientGroup::reads_per_second).sum();
             return case.quota_load(index, limit, reads);
         }
     };
@@ -100,6 +103,6 @@ fn estimated_load(case: &Case, loads: &OfferedLoads, resource: Resource, error: 
         peak_busy: 0.0,
         // As if service times were exponential.
         service: 2.0 * mean_service.unwrap_or(0.0),
-        error,
+        relative_error: error,
     }
 }

@@ -10,124 +10,126 @@ use std::ops::Range;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{
-    Band, Case, Chooser, ItemStrata, Population, Ranking, Sample, SampledNamespace,
+    Band, Case, ClientGroup, ItemStrata, KeyChooser, Ranking, SampledNamespace, SamplingPlan,
 };
 use edgelag_model::station::ServiceKind;
 
-use super::capacities::Capacities;
-use super::demand::{Demands, Group, OrderedDemands, Rates};
+use super::access_rates::{ItemTraffic, NamespaceGroup, RankedTraffic, Rates};
+use super::capacities::CacheCapacities;
 use super::periods::Schedule;
 use crate::tuning::{
-    IMPORTANCE_OF_WRITES, MIN_STRATA, READS_OF_AN_ENTRY, READS_TO_STAY_CACHED, SHARE_OF_A_HOT_KEY,
-    SHARE_OF_ALL_KEYS, SHARED_VARIANCE, WORK_OF_A_FETCH,
+    ALL_KEYS_FRACTION, FETCH_COST, HOT_KEY_FRACTION, MIN_READS_PER_ENTRY, MIN_STRATA,
+    READS_TO_STAY_CACHED, SHARED_VARIANCE, WRITE_ERROR_WEIGHT,
 };
 
 /// The bands of all items with their work, for one schedule.
 pub(super) struct Allocation {
     namespaces: Vec<SampledNamespace>,
-    groups: Vec<RatedGroup>,
+    groups: Vec<ScoredGroup>,
 }
 
-struct RatedGroup {
+struct ScoredGroup {
     item_count: u32,
-    rankings: Vec<RatedRanking>,
+    rankings: Vec<ScoredRanking>,
 }
 
-struct RatedRanking {
-    shuffled_by: Option<Chooser>,
-    bands: Vec<RatedBand>,
+struct ScoredRanking {
+    shuffled_by: Option<KeyChooser>,
+    bands: Vec<ScoredBand>,
 }
 
-struct RatedBand {
+struct ScoredBand {
     ranks: Range<u32>,
     /// The limit of the width of its strata.
-    widest: u32,
+    max_width: u32,
     /// The work that one of its items causes in a trial, in operations.
     work: f64,
     /// The chance of an item to be drawn is this number times the *density* of the sample.
-    merit: f64,
+    score: f64,
 }
 
 /// What the work for a key depends on, besides its rates.
-struct Store {
+struct CostModel {
     /// The number of caches of the first tier.
     caches: f64,
     /// The time for which they keep an entry, in seconds; 0 without caches.
     lifetime: f64,
     is_purged: bool,
-    work_of_a_write: f64,
+    work_per_write: f64,
     /// The error of one write counts as that of this many reads.
-    worth_of_a_write: f64,
+    write_importance: f64,
 }
 
 impl Allocation {
     /// Rates all bands for trials of about this many `operations`.
     pub(super) fn new(
         case: &Case,
-        demands: &Demands,
-        capacities: &Capacities,
+        traffic: &ItemTraffic,
+        capacities: &CacheCapacities,
         schedule: &Schedule,
         operations: f64,
         has_busy_queues: bool,
     ) -> Allocation {
-        let stores = Store::from_case(case, schedule);
+        let models = CostModel::from_case(case, schedule);
 
-        let item_counts = demands
-            .group_of
+        let item_counts = traffic
+            .group_indices
             .iter()
-            .map(|&it| f64::from(demands.groups[it].item_count));
-        let share_of_a_key = SHARE_OF_A_HOT_KEY.max(SHARE_OF_ALL_KEYS / item_counts.sum::<f64>());
-        let affordable_reads = share_of_a_key * operations / schedule.simulated_seconds;
+            .map(|&group| f64::from(traffic.groups[group].item_count));
+        let key_budget_fraction =
+            HOT_KEY_FRACTION.max(ALL_KEYS_FRACTION / item_counts.sum::<f64>());
+        let affordable_reads = key_budget_fraction * operations / schedule.simulated_seconds;
 
         let rate: f64 = case
-            .populations
+            .client_groups
             .iter()
-            .map(Population::operations_per_second)
+            .map(ClientGroup::operations_per_second)
             .sum();
-        let mean_weight = (WORK_OF_A_FETCH * rate * schedule.simulated_seconds / operations) as u32;
+        let mean_weight = (FETCH_COST * rate * schedule.simulated_seconds / operations) as u32;
 
         let mut namespaces = Vec::new();
-        let mut widest = vec![u32::MAX; demands.groups.len()];
-        for (position, store) in stores.iter().enumerate() {
+        let mut max_widths = vec![u32::MAX; traffic.groups.len()];
+        for (position, model) in models.iter().enumerate() {
             let index = NamespaceIx::from_position(position);
-            let items = demands.group_of[index];
-            let item_count = demands.groups[items].item_count;
-            widest[items] = widest[items].min(widest_stratum(capacities, index, item_count));
+            let items = traffic.group_indices[index];
+            let item_count = traffic.groups[items].item_count;
+            max_widths[items] =
+                max_widths[items].min(max_stratum_width(capacities, index, item_count));
 
             if case.needs_every_key(index) {
-                widest[items] = 1;
+                max_widths[items] = 1;
             }
 
-            let least = least_reads_per_second(case, capacities, index);
+            let min_read_rate = min_cache_read_rate(case, capacities, index);
             namespaces.push(SampledNamespace {
-                items,
+                strata_index: items,
                 keys_per_item: case.namespaces[index].catalog.count() as u32 / item_count,
-                thinned_reads: affordable_reads.max(store.least_thinned_reads(least)),
+                thinned_read_rate: affordable_reads.max(model.min_thinned_rate(min_read_rate)),
                 max_thinning: if has_busy_queues && queues_every_read(case, index) {
                     mean_weight.max(1)
                 } else {
                     u32::MAX
                 },
-                least_reads_of_a_cache: least,
+                min_cache_read_rate: min_read_rate,
             });
         }
 
-        let cost_of_item = |demands: &OrderedDemands, rank| {
-            let mut cost = ItemCost::DRAWING;
-            for (index, rates) in demands.rates_at(rank) {
-                cost.add(&stores[index], &namespaces[index], rates, schedule);
+        let item_cost = |traffic: &RankedTraffic, rank| {
+            let mut cost = ItemCost::OVERHEAD;
+            for (index, rates) in traffic.rates_at(rank) {
+                cost.add(&models[index], &namespaces[index], rates, schedule);
             }
             cost
         };
         let mut groups = Vec::new();
-        for (group, widest) in demands.groups.iter().zip(widest) {
-            groups.push(RatedGroup::new(group, widest, cost_of_item));
+        for (group, max_width) in traffic.groups.iter().zip(max_widths) {
+            groups.push(ScoredGroup::new(group, max_width, item_cost));
         }
         Allocation { namespaces, groups }
     }
 
     /// The work of a trial with the coarsest sample, in operations.
-    pub(super) fn least_work(&self) -> f64 {
+    pub(super) fn min_work(&self) -> f64 {
         self.work_at(0.0)
     }
 
@@ -161,16 +163,16 @@ impl Allocation {
 
     /// The strata of each group of namespaces.
     pub(super) fn strata_at(&self, density: f64) -> Vec<ItemStrata> {
-        let ranking_of = |rated: &RatedRanking| Ranking {
-            shuffled_by: rated.shuffled_by,
-            bands: rated.bands.iter().map(|band| band.at(density)).collect(),
+        let to_ranking = |scored: &ScoredRanking| Ranking {
+            shuffled_by: scored.shuffled_by,
+            bands: scored.bands.iter().map(|band| band.at(density)).collect(),
         };
 
         let mut strata = Vec::new();
         for group in &self.groups {
             strata.push(ItemStrata {
                 count: group.item_count,
-                rankings: group.rankings.iter().map(ranking_of).collect(),
+                rankings: group.rankings.iter().map(to_ranking).collect(),
             });
         }
         strata
@@ -181,46 +183,46 @@ impl Allocation {
     }
 }
 
-impl RatedGroup {
+impl ScoredGroup {
     /// Rates each band by the item in its middle. No stratum has more than `widest` items.
     fn new(
-        group: &Group,
-        widest: u32,
-        cost_of_item: impl Fn(&OrderedDemands, u32) -> ItemCost,
-    ) -> RatedGroup {
+        group: &NamespaceGroup,
+        max_width: u32,
+        item_cost: impl Fn(&RankedTraffic, u32) -> ItemCost,
+    ) -> ScoredGroup {
         // Each namespace has its own thresholds, so a quiet one needs the same relative precision.
         let importance = 1.0 / group.total_rate().max(f64::MIN_POSITIVE);
 
         let mut rankings = Vec::new();
         for shuffled_by in group.orders() {
-            let demands = group.in_order(shuffled_by);
+            let traffic = group.in_order(shuffled_by);
             let mut bands = Vec::new();
-            for &[start, end] in group.steps_of_popularity(shuffled_by).array_windows() {
-                let cost = cost_of_item(&demands, u32::midpoint(start, end - 1));
-                bands.push(RatedBand {
+            for &[start, end] in group.popularity_breakpoints(shuffled_by).array_windows() {
+                let cost = item_cost(&traffic, u32::midpoint(start, end - 1));
+                bands.push(ScoredBand {
                     ranks: start..end,
-                    widest: widest.min(end - start),
+                    max_width: max_width.min(end - start),
                     work: cost.work,
-                    merit: importance * (cost.variance / cost.work).sqrt(),
+                    score: importance * (cost.variance / cost.work).sqrt(),
                 });
             }
-            rankings.push(RatedRanking { shuffled_by, bands });
+            rankings.push(ScoredRanking { shuffled_by, bands });
         }
 
-        RatedGroup {
+        ScoredGroup {
             item_count: group.item_count,
             rankings,
         }
     }
 }
 
-impl RatedBand {
+impl ScoredBand {
     fn at(&self, density: f64) -> Band {
         // `as` saturates, so a chance of 0 gives the widest strata.
-        let width = (1.0 / (density * self.merit)).round() as u32;
+        let width = (1.0 / (density * self.score)).round() as u32;
         Band {
             ranks: self.ranks.clone(),
-            width: width.clamp(1, self.widest),
+            width: width.clamp(1, self.max_width),
         }
     }
 }
@@ -235,47 +237,54 @@ struct ItemCost {
 
 impl ItemCost {
     /// The cost of an item that is never used.
-    const DRAWING: ItemCost = ItemCost {
+    const OVERHEAD: ItemCost = ItemCost {
         work: 1.0,
         variance: 0.0,
     };
 
     /// Adds its operations in one namespace.
-    fn add(&mut self, store: &Store, sampled: &SampledNamespace, rates: Rates, time: &Schedule) {
+    fn add(
+        &mut self,
+        model: &CostModel,
+        sampled: &SampledNamespace,
+        rates: Rates,
+        schedule: &Schedule,
+    ) {
         let total = rates.total();
         if total == 0.0 {
             return;
         }
 
-        let fetches = store.fetches_per_second(rates);
+        let fetches = model.fetches_per_second(rates);
         let thinned = rates
             .thinnable_reads
-            .min(sampled.thinned_reads + fetches)
+            .min(sampled.thinned_read_rate + fetches)
             .max(rates.thinnable_reads / f64::from(sampled.max_thinning));
         let reads = thinned + rates.other_reads;
-        let work_of_reads = if store.caches > 0.0 {
-            reads + WORK_OF_A_FETCH * fetches
+        let read_work = if model.caches > 0.0 {
+            reads + FETCH_COST * fetches
         } else {
-            WORK_OF_A_FETCH * reads
+            FETCH_COST * reads
         };
 
-        let of_gap = |seconds: &f64| (seconds * rates.writes).min(Sample::WRITES_OF_A_GAP as f64);
-        let last_writes: f64 = time.gaps.iter().map(of_gap).sum();
-        let boost = time
+        let writes_in_gap =
+            |seconds: &f64| (seconds * rates.writes).min(SamplingPlan::MAX_WRITES_PER_GAP as f64);
+        let last_writes: f64 = schedule.gaps.iter().map(writes_in_gap).sum();
+        let boost = schedule
             .rare_writes
-            .map_or(1.0, |it| it.boost(rates.writes, 1.0));
-        let writes = boost * rates.writes * time.simulated_seconds + last_writes;
-        self.work += work_of_reads * time.simulated_seconds + writes * store.work_of_a_write;
+            .map_or(1.0, |rare| rare.boost(rates.writes, 1.0));
+        let writes = boost * rates.writes * schedule.simulated_seconds + last_writes;
+        self.work += read_work * schedule.simulated_seconds + writes * model.work_per_write;
 
         let independent = 1.0 / (reads + rates.writes);
-        self.variance += total * total * (independent + SHARED_VARIANCE * store.lifetime);
-        self.variance += rates.writes * store.worth_of_a_write.powi(2);
+        self.variance += total * total * (independent + SHARED_VARIANCE * model.lifetime);
+        self.variance += rates.writes * model.write_importance.powi(2);
     }
 }
 
-impl Store {
-    fn from_case(case: &Case, schedule: &Schedule) -> Vec<Store> {
-        let mut stores = Vec::new();
+impl CostModel {
+    fn from_case(case: &Case, schedule: &Schedule) -> Vec<CostModel> {
+        let mut models = Vec::new();
         for (position, namespace) in case.namespaces.iter().enumerate() {
             let mut locations: BTreeSet<LocationIx> = BTreeSet::new();
             let mut reads = 0.0;
@@ -287,27 +296,27 @@ impl Store {
             }
 
             let locations = locations.len() as f64;
-            let mut store = Store {
+            let mut model = CostModel {
                 caches: 0.0,
                 lifetime: 0.0,
                 is_purged: namespace.tiers().any(|tier| tier.purge.is_some()),
-                work_of_a_write: 1.0 + f64::from(namespace.placement.count()),
-                worth_of_a_write: 0.0,
+                work_per_write: 1.0 + f64::from(namespace.placement.count()),
+                write_importance: 0.0,
             };
             if writes > 0.0 {
-                store.worth_of_a_write = IMPORTANCE_OF_WRITES * reads / writes;
+                model.write_importance = WRITE_ERROR_WEIGHT * reads / writes;
             }
-            if store.is_purged {
-                store.work_of_a_write += locations;
+            if model.is_purged {
+                model.work_per_write += locations;
             }
-            if let Some(rules) = namespace.first_rules() {
+            if let Some(rules) = namespace.first_tier_spec() {
                 let lifetime = rules.lifetimes().mean_until_renewal().as_secs_f64();
-                store.caches = locations * f64::from(rules.sub_caches);
-                store.lifetime = lifetime.min(schedule.simulated_seconds);
+                model.caches = locations * f64::from(rules.sub_caches);
+                model.lifetime = lifetime.min(schedule.simulated_seconds);
             }
-            stores.push(store);
+            models.push(model);
         }
-        stores
+        models
     }
 
     /// The fetches of a key by all caches. Each has one in a cycle, which consists of the life of
@@ -325,25 +334,25 @@ impl Store {
     }
 
     /// The rate below which thinning the reads of a key would not pay, or not be true.
-    fn least_thinned_reads(&self, least_of_a_cache: f64) -> f64 {
+    fn min_thinned_rate(&self, min_rate_per_cache: f64) -> f64 {
         if self.caches == 0.0 {
             return 0.0;
         }
-        self.caches * (READS_OF_AN_ENTRY / self.lifetime).max(least_of_a_cache)
+        self.caches * (MIN_READS_PER_ENTRY / self.lifetime).max(min_rate_per_cache)
     }
 }
 
 /// The greatest number of items for which one may stand in a namespace.
-fn widest_stratum(capacities: &Capacities, namespace: NamespaceIx, item_count: u32) -> u32 {
+fn max_stratum_width(capacities: &CacheCapacities, namespace: NamespaceIx, item_count: u32) -> u32 {
     (item_count / MIN_STRATA).clamp(1, capacities.widest_stratum(namespace))
 }
 
-/// See [`SampledNamespace::least_reads_of_a_cache`].
-fn least_reads_per_second(case: &Case, capacities: &Capacities, namespace: NamespaceIx) -> f64 {
-    let rules = case.namespaces[namespace].first_rules();
+/// See [`SampledNamespace::min_cache_read_rate`].
+fn min_cache_read_rate(case: &Case, capacities: &CacheCapacities, namespace: NamespaceIx) -> f64 {
+    let rules = case.namespaces[namespace].first_tier_spec();
     let sliding_ttl = rules.and_then(|rules| rules.lifetimes().max_idle);
-    let until_idle = sliding_ttl.map_or(f64::INFINITY, Duration::as_secs_f64);
-    READS_TO_STAY_CACHED / until_idle.min(capacities.seconds_to_use(namespace))
+    let idle_timeout = sliding_ttl.map_or(f64::INFINITY, Duration::as_secs_f64);
+    READS_TO_STAY_CACHED / idle_timeout.min(capacities.max_idle_seconds(namespace))
 }
 
 /// Returns true if even the reads that thinning skips would queue.
@@ -352,6 +361,6 @@ fn queues_every_read(case: &Case, index: NamespaceIx) -> bool {
         let station = &case.stations[station];
         station.serves(index)
             && (!case.namespaces[index].has_caches()
-                || station.service.of(ServiceKind::Hit).is_some())
+                || station.service.get(ServiceKind::Hit).is_some())
     })
 }

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 
 use crate::contents::ResultFile;
-use crate::files::scenario_input::hexadecimal;
+use crate::files::scenario_input::to_hex;
 
 /// The key of the manifest that has the SHA-256 of each file, by name.
 const KEY: &str = "sha256";
@@ -24,7 +24,7 @@ impl Checksums {
     /// Adds the checksums of new files, and replaces those of the same names.
     pub fn add(&mut self, files: &[ResultFile]) {
         for (name, content) in files {
-            let checksum = hexadecimal(Sha256::digest(content).into());
+            let checksum = to_hex(Sha256::digest(content).into());
             self.0.insert(name.clone(), checksum.into());
         }
     }
@@ -57,7 +57,7 @@ impl Checksums {
         let mut buffer = vec![0; 1 << 16];
         loop {
             match content.read(&mut buffer)? {
-                0 => return Ok(*expected != hexadecimal(hash.finalize().into())),
+                0 => return Ok(*expected != to_hex(hash.finalize().into())),
                 length => hash.update(&buffer[..length]),
             }
         }

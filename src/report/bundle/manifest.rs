@@ -3,13 +3,13 @@
 use serde_json::{Value, json};
 
 use edgelag_base::Time;
-use edgelag_experiment::{CaseRun, Decision, Results, Status};
-use edgelag_model::case::{Case, Population, TraceCounts};
+use edgelag_experiment::{CaseRun, Decision, ExperimentResults, Status};
+use edgelag_model::case::{Case, ClientGroup, TraceCounts};
 use edgelag_scenario::Variant;
 
 use super::Bundle;
-use crate::summary::illustration::Illustrations;
-use crate::summary::{Extent, facts_of_case};
+use crate::summary::visuals::Visuals;
+use crate::summary::{Verbosity, setup_lines_for_case};
 
 /// Those of more cases are only in `summary.csv`, so that a page stays small enough to send.
 const MAX_CASES_WITH_ALL_METRICS: usize = 30;
@@ -21,7 +21,7 @@ impl Bundle<'_> {
     pub(super) fn manifest(
         &self,
         decision: &Decision,
-        illustrations: &Illustrations,
+        visuals: &Visuals,
         files: &[String],
     ) -> Value {
         let chosen = decision.chosen.iter();
@@ -29,12 +29,12 @@ impl Bundle<'_> {
 
         let mut manifest = self.description(&self.scenario.cases);
         manifest["files"] = json!(files);
-        manifest["summary"] = json!(self.summary(decision, Extent::Usual));
+        manifest["summary"] = json!(self.summary(decision, Verbosity::Normal));
         if decision.candidates.len() <= MAX_CASES_WITH_ALL_METRICS {
-            manifest["all_metrics"] = json!(self.summary(decision, Extent::Everything).tables);
+            manifest["all_metrics"] = json!(self.summary(decision, Verbosity::Everything).tables);
         }
-        manifest["illustrations"] = json!(illustrations);
-        manifest["outcome"] = json!(decision.outcome);
+        manifest["illustrations"] = json!(visuals);
+        manifest["outcome"] = json!(decision.verdict);
         manifest["chosen"] = labels.collect();
         if self.scenario.search.is_some() {
             manifest["solved"] = json!(decision.solved_values());
@@ -45,19 +45,19 @@ impl Bundle<'_> {
     /// The manifest of a folder without a run, whose page shows the map and the setup of `case`.
     pub fn manifest_without_run(&self, case: &Case) -> Value {
         let mut manifest = self.description(&[]);
-        manifest["setup"] = json!(facts_of_case(case));
-        manifest["illustrations"] = json!(Illustrations::from_case(case));
+        manifest["setup"] = json!(setup_lines_for_case(case));
+        manifest["illustrations"] = json!(Visuals::from_case(case));
         manifest
     }
 
     /// The part of the manifest that says what was run, without summary, parts and files. `asked`
     /// are the cases that were to run: none for a folder that only `why` writes.
-    pub fn description(&self, asked: &[Case]) -> Value {
+    pub fn description(&self, requested_cases: &[Case]) -> Value {
         let Bundle {
             scenario, results, ..
         } = self;
         let cases: Vec<Value> = results
-            .runs_with_cases(asked)
+            .runs_with_cases(requested_cases)
             .map(|(run, case)| case_json(run, case))
             .collect();
 
@@ -68,8 +68,8 @@ impl Bundle<'_> {
             "question": scenario.question,
             "command": self.command,
             "partial": self.partial,
-            "cases_asked": asked.len(),
-            "seed": results.case_runs.first().map(|run| run.case(asked).seed),
+            "cases_asked": requested_cases.len(),
+            "seed": results.case_runs.first().map(|run| run.case(requested_cases).seed),
             "generators": { "rand": "0.10.4", "rand_distr": "0.6.0", "generator": "SplitMix64" },
             "cases": cases,
             "parts": [],
@@ -130,7 +130,7 @@ fn case_json(run: &CaseRun, case: &Case) -> Value {
         });
     }
 
-    let traces: Vec<Value> = case.populations.iter().filter_map(trace_json).collect();
+    let traces: Vec<Value> = case.client_groups.iter().filter_map(trace_json).collect();
     if !traces.is_empty() {
         entry["traces"] = traces.into();
     }
@@ -138,13 +138,13 @@ fn case_json(run: &CaseRun, case: &Case) -> Value {
 }
 
 /// `None` if the population replays no trace.
-fn trace_json(population: &Population) -> Option<Value> {
-    let trace = population.trace.as_ref()?;
+fn trace_json(client_group: &ClientGroup) -> Option<Value> {
+    let trace = client_group.trace.as_ref()?;
     let TraceCounts {
         rows,
-        beyond,
-        before,
-        bad,
+        after_end: beyond,
+        before_start: before,
+        invalid: bad,
         with_ttl,
         with_expiry,
         fingerprint,
@@ -152,7 +152,7 @@ fn trace_json(population: &Population) -> Option<Value> {
     } = trace.counts;
 
     let mut entry = json!({
-        "client": population.name,
+        "client": client_group.name,
         "file": trace.file,
         "rows": rows,
         "rows_after_end": beyond,
@@ -170,7 +170,7 @@ fn trace_json(population: &Population) -> Option<Value> {
 }
 
 /// How many cases pass, fail, or are inconclusive.
-fn cases_by_status(results: &Results) -> Value {
+fn cases_by_status(results: &ExperimentResults) -> Value {
     let mut counts = json!({});
     for status in Status::ALL {
         counts[status.name()] = results

@@ -3,7 +3,7 @@
 pub(crate) mod checksums;
 pub(crate) mod manifest;
 
-use edgelag_experiment::{Comparison, Decision, Results};
+use edgelag_experiment::{Comparison, Decision, ExperimentResults};
 use edgelag_scenario::Scenario;
 
 use crate::charts::Chart;
@@ -11,9 +11,9 @@ use crate::contents::{Report, ResultFile};
 use crate::files;
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
-use crate::summary::illustration::{self, Illustrations};
 use crate::summary::junit::junit;
-use crate::summary::{DecidedRun, Extent, RunSummary};
+use crate::summary::visuals::{self, Visuals};
+use crate::summary::{DecidedRun, RunSummary, Verbosity};
 use checksums::Checksums;
 use manifest::manifest_json;
 
@@ -28,7 +28,7 @@ pub struct Bundle<'a> {
     /// The command that repeats the run.
     pub command: &'a str,
     /// The estimates and curves.
-    pub results: &'a Results,
+    pub results: &'a ExperimentResults,
     /// The differences between variants, if they are compared.
     pub comparison: Option<&'a Comparison>,
     /// The files that the scenario names.
@@ -39,7 +39,7 @@ pub struct Bundle<'a> {
 
 impl<'a> Bundle<'a> {
     /// Complete results without a name, and with nothing besides them.
-    pub fn new(scenario: &'a Scenario, results: &'a Results) -> Bundle<'a> {
+    pub fn new(scenario: &'a Scenario, results: &'a ExperimentResults) -> Bundle<'a> {
         Bundle {
             name: "",
             scenario,
@@ -58,13 +58,13 @@ impl<'a> Bundle<'a> {
     }
 
     /// The summary in words. `decision` must be [`Bundle::decision`].
-    pub fn summary(&self, decision: &Decision, extent: Extent) -> RunSummary {
-        RunSummary::new(&self.decided(decision), extent)
+    pub fn summary(&self, decision: &Decision, verbosity: Verbosity) -> RunSummary {
+        RunSummary::new(&self.decided_run(decision), verbosity)
     }
 
     /// The thresholds as JUnit XML. Its tests fail exactly if the outcome of the decision does.
     pub fn junit(&self, decision: &Decision) -> String {
-        junit(&self.decided(decision))
+        junit(&self.decided_run(decision))
     }
 
     /// The content of tables and charts.
@@ -86,11 +86,11 @@ impl<'a> Bundle<'a> {
     pub fn files(
         &self,
         decision: &Decision,
-        illustrations: &Illustrations,
+        visuals: &Visuals,
         with_png: bool,
     ) -> (Vec<ResultFile>, Vec<u8>) {
         let mut files = self.report().tables();
-        for chart in &illustrations.charts {
+        for chart in &visuals.charts {
             files.push((format!("{}.svg", chart.name), chart.to_svg().into_bytes()));
             if with_png && let Some(png) = chart.to_png() {
                 files.push((format!("{}.png", chart.name), png));
@@ -102,8 +102,8 @@ impl<'a> Bundle<'a> {
             .map(|(name, _)| name.clone())
             .chain([PAGE.into()])
             .collect();
-        let mut manifest = self.manifest(decision, illustrations, &names);
-        let content = PageContent::read(&manifest_json(&manifest))
+        let mut manifest = self.manifest(decision, visuals, &names);
+        let content = PageContent::parse(&manifest_json(&manifest))
             .expect("the page reads what was just written");
         files.push((PAGE.to_owned(), content.to_html()));
 
@@ -114,21 +114,21 @@ impl<'a> Bundle<'a> {
     }
 
     /// The charts that follow from the results alone. `decision` must be [`Bundle::decision`].
-    pub fn illustrations(&self, decision: &Decision) -> Illustrations {
-        Illustrations::new(&self.decided(decision))
+    pub fn visuals(&self, decision: &Decision) -> Visuals {
+        Visuals::new(&self.decided_run(decision))
     }
 
     /// Returns the illustrations with a fixed set of tiles, which stay in place from run to run.
-    pub fn builder_illustrations(&self, decision: &Decision) -> Illustrations {
-        Illustrations::with_fixed_tiles(&self.decided(decision))
+    pub fn builder_visuals(&self, decision: &Decision) -> Visuals {
+        Visuals::with_fixed_tiles(&self.decided_run(decision))
     }
 
     /// Charts a run whose cases are fixes as a table with bars. Returns `None` without results.
-    pub fn chart_of_fixes(&self, decision: &Decision) -> Option<Chart> {
-        illustration::fixes(&self.decided(decision))
+    pub fn fixes_chart(&self, decision: &Decision) -> Option<Chart> {
+        visuals::fixes(&self.decided_run(decision))
     }
 
-    fn decided<'d>(&'d self, decision: &'d Decision) -> DecidedRun<'d> {
+    fn decided_run<'d>(&'d self, decision: &'d Decision) -> DecidedRun<'d> {
         DecidedRun::new(
             self.name,
             self.scenario,

@@ -11,9 +11,9 @@ use edgelag_base::math::{log10, pow};
 use edgelag_experiment::Rounded;
 use edgelag_model::case::Unit;
 
-use super::style::{PX, SOFT};
+use super::style::{MUTED, PX};
 use super::typography::Font;
-use super::values::Quantity;
+use super::values::AxisQuantity;
 use crate::text::numbers::with_separators;
 
 /// An axis is logarithmic only if its values are further apart than this factor.
@@ -55,7 +55,7 @@ struct TickUnit {
 
 impl Tick {
     pub(super) fn new(at: f64, label: &str) -> Tick {
-        let label = Font::regular(SOFT).fit(label, MAX_LABEL_WIDTH);
+        let label = Font::regular(MUTED).fit(label, MAX_LABEL_WIDTH);
         Tick {
             at,
             width: label.width(),
@@ -66,9 +66,9 @@ impl Tick {
 
 impl Axis {
     /// From zero to the first round number at or above `top`, in at most `max_steps` steps.
-    pub(super) fn linear(quantity: Quantity, top: f64, max_steps: u32) -> Axis {
-        let top = if top > 0.0 { bounded(top) } else { 1.0 };
-        let unit = TickUnit::suiting(quantity, top);
+    pub(super) fn linear(quantity: AxisQuantity, top: f64, max_steps: u32) -> Axis {
+        let top = if top > 0.0 { clamp_positive(top) } else { 1.0 };
+        let unit = TickUnit::for_value(quantity, top);
         let step = round_step(top / unit.size / f64::from(max_steps));
 
         // The division may exceed a whole number by a rounding error.
@@ -83,11 +83,11 @@ impl Axis {
     }
 
     /// Whole decades from at most `low` to at least `high`. Lower values lie at its start.
-    pub(super) fn logarithmic(quantity: Quantity, low: f64, high: f64) -> Axis {
+    pub(super) fn logarithmic(quantity: AxisQuantity, low: f64, high: f64) -> Axis {
         const MAX_TICKS: i32 = 7;
 
-        let first = log10(bounded(low)).floor() as i32;
-        let last = (log10(bounded(high)).ceil() as i32).max(first + 1);
+        let first = log10(clamp_positive(low)).floor() as i32;
+        let last = (log10(clamp_positive(high)).ceil() as i32).max(first + 1);
         let decades = (first..=last).step_by(((last - first) / MAX_TICKS + 1) as usize);
 
         let mut ticks = Vec::new();
@@ -106,11 +106,11 @@ impl Axis {
 
     /// Linear from zero, unless the values span more than two decades. Shares are always linear:
     /// what matters about them is how far they are from 100%.
-    pub(super) fn for_values(quantity: Quantity, values: &[f64], max_steps: u32) -> Axis {
+    pub(super) fn for_values(quantity: AxisQuantity, values: &[f64], max_steps: u32) -> Axis {
         let low = values.iter().copied().fold(f64::INFINITY, f64::min);
         let high = values.iter().copied().fold(0.0, f64::max);
 
-        if quantity != Quantity::Share && low > 0.0 && high > TWO_DECADES * low {
+        if quantity != AxisQuantity::Share && low > 0.0 && high > TWO_DECADES * low {
             return Axis::logarithmic(quantity, low, high);
         }
         Axis::linear(quantity, high, max_steps)
@@ -140,9 +140,9 @@ impl Axis {
     }
 
     /// The same axis with room before its start, as a share of its length, for dots that lie there.
-    pub(super) fn with_lead(mut self, share: f64) -> Axis {
+    pub(super) fn with_start_padding(mut self, fraction: f64) -> Axis {
         if !self.is_logarithmic {
-            self.low -= share * (self.high - self.low);
+            self.low -= fraction * (self.high - self.low);
         }
         self
     }
@@ -175,30 +175,34 @@ impl Axis {
 
     /// Drops each tick whose label would touch an earlier one, or leave `room`, if the axis runs
     /// horizontally over `positions`.
-    pub(super) fn thin_out(&mut self, positions: Range<i32>, room: Range<i32>) {
-        let mut taken: Vec<Range<i32>> = Vec::new();
+    pub(super) fn prune_ticks(&mut self, positions: Range<i32>, bounds: Range<i32>) {
+        let mut occupied: Vec<Range<i32>> = Vec::new();
         for tick in std::mem::take(&mut self.ticks) {
             let center = self.map(&tick.at, (positions.start, positions.end));
             let left = center - tick.width / 2;
             let right = center + tick.width / 2;
 
             let touches = |other: &Range<i32>| left < other.end && other.start < right;
-            if room.start <= left && right <= room.end && !taken.iter().any(touches) {
-                taken.push(left - LABEL_GAP..right + LABEL_GAP);
+            if bounds.start <= left && right <= bounds.end && !occupied.iter().any(touches) {
+                occupied.push(left - LABEL_GAP..right + LABEL_GAP);
                 self.ticks.push(tick);
             }
         }
     }
 
     /// How far along the axis a value lies, from 0 to 1.
-    fn share(&self, value: f64) -> f64 {
-        let share = if self.is_logarithmic {
-            log10(bounded(value) / self.low) / log10(self.high / self.low)
+    fn fraction(&self, value: f64) -> f64 {
+        let fraction = if self.is_logarithmic {
+            log10(clamp_positive(value) / self.low) / log10(self.high / self.low)
         } else {
             (value - self.low) / (self.high - self.low)
         };
 
-        if share > 0.0 { share.min(1.0) } else { 0.0 }
+        if fraction > 0.0 {
+            fraction.min(1.0)
+        } else {
+            0.0
+        }
     }
 }
 
@@ -207,7 +211,7 @@ impl Ranged for Axis {
     type ValueType = f64;
 
     fn map(&self, value: &f64, (start, end): (i32, i32)) -> i32 {
-        start + (self.share(*value) * f64::from(end - start)).round() as i32
+        start + (self.fraction(*value) * f64::from(end - start)).round() as i32
     }
 
     fn key_points<Hint: KeyPointHint>(&self, hint: Hint) -> Vec<f64> {
@@ -231,11 +235,11 @@ impl ValueFormatter<f64> for Axis {
 
 impl TickUnit {
     /// The unit in which the summary would write `top`.
-    fn suiting(quantity: Quantity, top: f64) -> TickUnit {
+    fn for_value(quantity: AxisQuantity, top: f64) -> TickUnit {
         let unit = match quantity {
-            Quantity::Seconds => Unit::Seconds,
-            Quantity::Share => Unit::Share,
-            Quantity::Number => Unit::Count,
+            AxisQuantity::Seconds => Unit::Seconds,
+            AxisQuantity::Share => Unit::Fraction,
+            AxisQuantity::Number => Unit::Count,
         };
         let scale = Rounded::new(unit, top, 1).scale;
         TickUnit {
@@ -245,8 +249,8 @@ impl TickUnit {
     }
 
     /// Powers of ten are round only in seconds and milliseconds.
-    fn for_decade(quantity: Quantity, value: f64) -> TickUnit {
-        TickUnit::suiting(quantity, value.min(1.0))
+    fn for_decade(quantity: AxisQuantity, value: f64) -> TickUnit {
+        TickUnit::for_value(quantity, value.min(1.0))
     }
 
     fn tick(&self, count: f64) -> Tick {
@@ -255,25 +259,27 @@ impl TickUnit {
         }
 
         // Three times 0.1 is not 0.3.
-        let round: f64 = format!("{count:.6e}").parse().unwrap_or(count);
+        let rounded: f64 = format!("{count:.6e}").parse().unwrap_or(count);
         let label = match self.suffix.as_str() {
-            " days" if round == 1.0 => "1 day".to_owned(),
-            suffix => format!("{}{suffix}", with_separators(round)),
+            " days" if rounded == 1.0 => "1 day".to_owned(),
+            suffix => format!("{}{suffix}", with_separators(rounded)),
         };
-        Tick::new(round * self.size, &label)
+        Tick::new(rounded * self.size, &label)
     }
 }
 
 /// The least of 1, 2, 5, 10, 20, … that is at least `least`.
-fn round_step(least: f64) -> f64 {
-    let decade = pow(10.0, log10(least).floor());
+fn round_step(min_step: f64) -> f64 {
+    let decade = pow(10.0, log10(min_step).floor());
     let steps = [decade, 2.0 * decade, 5.0 * decade];
-    let sufficient = steps.into_iter().find(|&step| step >= least * (1.0 - 1e-9));
-    sufficient.unwrap_or(10.0 * decade)
+    let step = steps
+        .into_iter()
+        .find(|&step| step >= min_step * (1.0 - 1e-9));
+    step.unwrap_or(10.0 * decade)
 }
 
 /// A positive number that is safe to compute with.
-fn bounded(value: f64) -> f64 {
+fn clamp_positive(value: f64) -> f64 {
     if value > SMALLEST {
         value.min(LARGEST)
     } else {

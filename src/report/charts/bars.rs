@@ -5,11 +5,11 @@ use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
 
 use super::axis::Axis;
-use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
-use super::layout::Frame;
+use super::canvas::{Canvas, Draw, DrawResult, at_most, rows};
+use super::layout::Rect;
 use super::style::{INK, PX, Tone, WIDTH, stroke};
-use super::typography::{Font, LINE, Label};
-use super::values::Value;
+use super::typography::{Font, LINE_HEIGHT, Label};
+use super::values::LabeledValue;
 
 const MAX_BARS: usize = 30;
 
@@ -27,20 +27,24 @@ pub struct Bars {
 pub(crate) struct Bar {
     pub(crate) name: String,
     /// An infinite one is as long as there is room.
-    pub(crate) value: Value,
+    pub(crate) value: LabeledValue,
 }
 
 impl Draw for Bars {
     fn height(&self, _width: i32) -> i32 {
-        self.shown().iter().map(Bar::height).sum::<i32>().max(LINE)
+        self.visible_bars()
+            .iter()
+            .map(Bar::height)
+            .sum::<i32>()
+            .max(LINE_HEIGHT)
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
-        let bars = self.shown();
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
+        let bars = self.visible_bars();
         let names = bars.iter().flat_map(Bar::name_lines);
-        let left = names.map(|it| it.width()).max().unwrap_or(0) + GAP;
+        let left = names.map(|label| label.width()).max().unwrap_or(0) + GAP;
         let values = bars.iter().flat_map(Bar::value_lines);
-        let right = WIDTH - values.map(|it| it.width()).max().unwrap_or(0) - GAP;
+        let right = WIDTH - values.map(|label| label.width()).max().unwrap_or(0) - GAP;
 
         let scale = self.scale();
         let x = |number: f64| scale.map(&number, (left, right));
@@ -55,20 +59,20 @@ impl Draw for Bars {
 }
 
 impl Bars {
-    fn shown(&self) -> &[Bar] {
+    fn visible_bars(&self) -> &[Bar] {
         at_most(MAX_BARS, &self.bars)
     }
 
     /// Reaches the ends of the intervals, unless that would dwarf the bars.
     fn scale(&self) -> Axis {
-        let values = self.shown().iter().map(|bar| &bar.value);
+        let values = self.visible_bars().iter().map(|bar| &bar.value);
         let longest = values
             .clone()
-            .filter_map(|it| it.number)
+            .filter_map(|value| value.number)
             .fold(0.0, f64::max);
-        let ends = values.filter_map(|it| Some(it.bounds?.1));
+        let upper_bounds = values.filter_map(|value| Some(value.bounds?.1));
         Axis::with_ticks(
-            0.0..ends.fold(longest, f64::max).min(1.5 * longest),
+            0.0..upper_bounds.fold(longest, f64::max).min(1.5 * longest),
             Vec::new(),
         )
     }
@@ -85,7 +89,7 @@ impl Bar {
 
     fn height(&self) -> i32 {
         let lines = self.name_lines().len().max(self.value_lines().len());
-        rows(lines.max(1), LINE) + GAP
+        rows(lines.max(1), LINE_HEIGHT) + GAP
     }
 
     /// `x` gives the horizontal position of a value.
@@ -95,12 +99,12 @@ impl Bar {
         top: i32,
         tone: Tone,
         x: impl Fn(f64) -> i32,
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         let y = top + self.height() / 2;
 
         let value = &self.value;
         let mut end = x(value.number.unwrap_or(f64::INFINITY));
-        let bar = Frame::between((x(0.0), y - HALF_BAR), (end.max(x(0.0) + PX), y + HALF_BAR));
+        let bar = Rect::between((x(0.0), y - HALF_BAR), (end.max(x(0.0) + PX), y + HALF_BAR));
         canvas.fill(bar, tone.color().mix(0.7))?;
 
         if let Some((low, high)) = value.bounds {
@@ -110,11 +114,15 @@ impl Bar {
                 .draw(&PathElement::new(whisker, stroke(INK, 1.5)))?;
             end = end.max(x(high));
         }
-        let row = Frame::between((0, top), (WIDTH, top + self.height()));
+        let row = Rect::between((0, top), (WIDTH, top + self.height()));
         canvas.tooltip(row, format!("{}: {}", self.name, value.with_interval()));
 
         for (left, lines) in [(0, self.name_lines()), (end + GAP - PX, self.value_lines())] {
-            canvas.write_lines((left, y - rows(lines.len(), LINE) / 2), HPos::Left, &lines)?;
+            canvas.write_lines(
+                (left, y - rows(lines.len(), LINE_HEIGHT) / 2),
+                HPos::Left,
+                &lines,
+            )?;
         }
         Ok(())
     }

@@ -7,10 +7,10 @@ use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 
 use super::axis::Axis;
-use super::layout::{Frame, Layout, Point, Spot};
-use super::style::{INK, PX, SOFT, Tone, stroke};
-use super::typography::{Font, LINE, Label};
-use super::values::{Limit, Sample};
+use super::layout::{LabelPosition, Layout, Point, Rect};
+use super::style::{INK, MUTED, PX, Tone, stroke};
+use super::typography::{Font, LINE_HEIGHT, Label};
+use super::values::{Limit, SeriesPoint};
 
 /// The height of the labels below a horizontal axis.
 pub(super) const TICK_ROW: i32 = 28 * PX;
@@ -19,7 +19,7 @@ pub(super) const TITLE_ROW: i32 = 22 * PX;
 /// The distance between an axis and its labels.
 const TICK_GAP: i32 = 4 * PX;
 
-pub(super) type Drawn<B, T = ()> =
+pub(super) type DrawResult<B, T = ()> =
     Result<T, DrawingAreaErrorKind<<B as DrawingBackend>::ErrorType>>;
 /// A part of the picture with two axes, on which series are drawn.
 pub(super) type Panel<'a, B> = ChartContext<'a, B, Cartesian2d<Axis, Axis>>;
@@ -29,12 +29,12 @@ pub(super) trait Draw {
     /// In units, on a canvas of this width.
     fn height(&self, width: i32) -> i32;
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B>;
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B>;
 }
 
 /// A text for the pointer, and where it appears.
 pub(super) struct Tooltip {
-    pub(super) frame: Frame,
+    pub(super) frame: Rect,
     pub(super) text: String,
     /// On a map, the name of the location, so that a page can tell where a click is.
     pub(super) location: Option<String>,
@@ -52,10 +52,10 @@ pub(super) struct Canvas<B: DrawingBackend> {
 impl<B: DrawingBackend> Canvas<B> {
     pub(super) fn new(area: DrawingArea<B, Shift>) -> Canvas<B> {
         let (width, height) = area.dim_in_pixel();
-        let [width, height] = [width, height].map(|it| i32::try_from(it).unwrap_or(i32::MAX));
+        let [width, height] = [width, height].map(|size| i32::try_from(size).unwrap_or(i32::MAX));
         Canvas {
             area,
-            layout: Layout::new(Frame::between((0, 0), (width, height))),
+            layout: Layout::new(Rect::between((0, 0), (width, height))),
             tooltips: Vec::new(),
             width,
             height,
@@ -63,24 +63,24 @@ impl<B: DrawingBackend> Canvas<B> {
     }
 
     /// A canvas for a part of this one. Its tooltips are not kept.
-    pub(super) fn part(&self, frame: Frame) -> Canvas<B> {
+    pub(super) fn subcanvas(&self, frame: Rect) -> Canvas<B> {
         let size = (frame.width(), frame.height());
         Canvas::new(self.area.clone().shrink((frame.left, frame.top), size))
     }
 
-    pub(super) fn fill(&self, frame: Frame, color: impl Color) -> Drawn<B> {
+    pub(super) fn fill(&self, frame: Rect, color: impl Color) -> DrawResult<B> {
         let corners = [(frame.left, frame.top), (frame.right, frame.bottom)];
         self.area.draw(&Rectangle::new(corners, color.filled()))
     }
 
     /// The frame of a panel that covers these rows, and leaves room for the labels of its axes.
-    pub(super) fn frame_for(&self, rows: Range<i32>, x: &Axis, y: &Axis) -> Frame {
-        let beside_y = match y.label_width() {
+    pub(super) fn frame_for(&self, rows: Range<i32>, x: &Axis, y: &Axis) -> Rect {
+        let y_label_margin = match y.label_width() {
             0 => 0,
             width => width + 2 * TICK_GAP,
         };
-        Frame {
-            left: beside_y.max(6 * PX),
+        Rect {
+            left: y_label_margin.max(6 * PX),
             top: rows.start,
             right: self.width - (x.label_width() / 2 + PX).max(6 * PX),
             bottom: rows.end,
@@ -89,18 +89,25 @@ impl<B: DrawingBackend> Canvas<B> {
 
     /// A panel whose values fill `frame`, with horizontal grid lines and a base line. Below it, the
     /// canvas must have a [`TICK_ROW`].
-    pub(super) fn panel<'a>(&mut self, frame: Frame, x: &Axis, y: &Axis) -> Drawn<B, Panel<'a, B>> {
+    pub(super) fn panel<'a>(
+        &mut self,
+        frame: Rect,
+        x: &Axis,
+        y: &Axis,
+    ) -> DrawResult<B, Panel<'a, B>> {
         let mut x = x.clone();
-        x.thin_out(frame.left..frame.right, 0..self.width);
-        let base = [(x.low(), 0.0), (x.high(), 0.0)];
+        x.prune_ticks(frame.left..frame.right, 0..self.width);
+        let baseline = [(x.low(), 0.0), (x.high(), 0.0)];
         if x.label_width() > 0 {
-            let below = Frame::between((0, frame.bottom), (self.width, frame.bottom + TICK_ROW));
-            self.layout.add_mark(below);
+            let x_label_area =
+                Rect::between((0, frame.bottom), (self.width, frame.bottom + TICK_ROW));
+            self.layout.add_mark(x_label_area);
         }
         if y.label_width() > 0 {
-            let top_left = (0, frame.top - LINE / 2);
-            let beside = Frame::between(top_left, (frame.left, frame.bottom + LINE / 2));
-            self.layout.add_mark(beside);
+            let top_left = (0, frame.top - LINE_HEIGHT / 2);
+            let y_label_area =
+                Rect::between(top_left, (frame.left, frame.bottom + LINE_HEIGHT / 2));
+            self.layout.add_mark(y_label_area);
         }
 
         let mut panel = ChartBuilder::on(&self.area)
@@ -113,16 +120,16 @@ impl<B: DrawingBackend> Canvas<B> {
         panel
             .configure_mesh()
             .disable_x_mesh()
-            .bold_line_style(stroke(SOFT.mix(0.2), 1.0))
+            .bold_line_style(stroke(MUTED.mix(0.2), 1.0))
             .axis_style(TRANSPARENT)
             // The marks are invisible, but set the distance of the labels. Those below must keep
             // clear of the lowest one beside the panel.
             .set_tick_mark_size(LabelAreaPosition::Left, TICK_GAP)
             .set_tick_mark_size(LabelAreaPosition::Bottom, TICK_GAP + 3 * PX / 2)
-            .label_style(Font::regular(SOFT).style(HPos::Left))
+            .label_style(Font::regular(MUTED).style(HPos::Left))
             .y_label_offset(PX)
             .draw()?;
-        self.curve(&mut panel, &base, stroke(SOFT, 1.0))?;
+        self.draw_curve(&mut panel, &baseline, stroke(MUTED, 1.0))?;
         Ok(panel)
     }
 
@@ -135,19 +142,19 @@ impl<B: DrawingBackend> Canvas<B> {
     }
 
     /// The title of the horizontal axis of a panel, in the [`TITLE_ROW`] below its labels.
-    pub(super) fn x_title(&mut self, frame: Frame, title: &str) -> Drawn<B> {
+    pub(super) fn draw_x_title(&mut self, frame: Rect, title: &str) -> DrawResult<B> {
         let at = (frame.right, frame.bottom + TICK_ROW + TITLE_ROW / 2);
         self.write(
             at,
             HPos::Right,
-            &Font::regular(SOFT).fit(title, frame.right),
+            &Font::regular(MUTED).fit(title, frame.right),
         )
     }
 
     /// Writes a label at a position that the caller has kept free.
-    pub(super) fn write(&mut self, at: Point, align: HPos, label: &Label) -> Drawn<B> {
+    pub(super) fn write(&mut self, at: Point, align: HPos, label: &Label) -> DrawResult<B> {
         self.layout
-            .add_text(Frame::for_text(at, align, label.width()));
+            .add_text(Rect::for_text(at, align, label.width()));
         self.paint_text(at, align, label)
     }
 
@@ -157,31 +164,36 @@ impl<B: DrawingBackend> Canvas<B> {
         (x, top): Point,
         align: HPos,
         lines: &[Label],
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         for (row, line) in (0..).zip(lines) {
-            self.write((x, top + row * LINE + LINE / 2), align, line)?;
+            self.write((x, top + row * LINE_HEIGHT + LINE_HEIGHT / 2), align, line)?;
         }
         Ok(())
     }
 
     /// Writes a label at the first of the `spots` around a mark that is free. Returns whether there
     /// was one.
-    pub(super) fn label(&mut self, mark: Point, spots: &[Spot], label: &Label) -> Drawn<B, bool> {
-        let Some(spot) = self.layout.reserve(mark, spots, label.width()) else {
+    pub(super) fn label(
+        &mut self,
+        mark: Point,
+        candidates: &[LabelPosition],
+        label: &Label,
+    ) -> DrawResult<B, bool> {
+        let Some(position) = self.layout.reserve(mark, candidates, label.width()) else {
             return Ok(false);
         };
 
-        self.paint_text(spot.seen_from(mark), spot.align(), label)?;
+        self.paint_text(position.offset_from(mark), position.align(), label)?;
         Ok(true)
     }
 
     /// Draws a curve that labels keep clear of.
-    pub(super) fn curve(
+    pub(super) fn draw_curve(
         &mut self,
         panel: &mut Panel<B>,
         values: &[(f64, f64)],
         style: ShapeStyle,
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         let points: Vec<Point> = values.iter().map(|&at| self.locate(panel, at)).collect();
         self.layout.add_line(&points);
         panel.draw_series(LineSeries::new(values.iter().copied(), style))?;
@@ -189,7 +201,11 @@ impl<B: DrawingBackend> Canvas<B> {
     }
 
     /// Draws a straight dashed line that labels keep clear of.
-    pub(super) fn dashes(&mut self, panel: &mut Panel<B>, ends: [(f64, f64); 2]) -> Drawn<B> {
+    pub(super) fn draw_dashed_line(
+        &mut self,
+        panel: &mut Panel<B>,
+        ends: [(f64, f64); 2],
+    ) -> DrawResult<B> {
         let points = ends.map(|end| self.locate(panel, end));
         self.layout.add_line(&points);
         panel.draw_series(DashedLineSeries::new(
@@ -202,23 +218,27 @@ impl<B: DrawingBackend> Canvas<B> {
     }
 
     /// Draws the limit of a threshold on the vertical axis, and tints the values that miss it.
-    pub(super) fn horizontal_limit(&mut self, panel: &mut Panel<B>, limit: &Limit) -> Drawn<B> {
+    pub(super) fn horizontal_limit(
+        &mut self,
+        panel: &mut Panel<B>,
+        limit: &Limit,
+    ) -> DrawResult<B> {
         let x = panel.x_range();
         let y = panel.y_range();
-        let beyond = if limit.is_minimum { y.start } else { y.end };
+        let failing_edge = if limit.is_minimum { y.start } else { y.end };
 
-        let corners = [(x.start, limit.at), (x.end, beyond)];
-        panel.draw_series([Rectangle::new(corners, missed())])?;
-        self.dashes(panel, [(x.start, limit.at), (x.end, limit.at)])
+        let corners = [(x.start, limit.at), (x.end, failing_edge)];
+        panel.draw_series([Rectangle::new(corners, violation_style())])?;
+        self.draw_dashed_line(panel, [(x.start, limit.at), (x.end, limit.at)])
     }
 
     /// Writes a label beside the line between two points, as near to the first as there is room.
-    pub(super) fn label_line(&mut self, from: Point, to: Point, label: &Label) -> Drawn<B> {
-        const SPOTS: [Spot; 4] = [
-            Spot::new(6, -12),
-            Spot::new(6, 12),
-            Spot::new(-6, -12),
-            Spot::new(-6, 12),
+    pub(super) fn label_line(&mut self, from: Point, to: Point, label: &Label) -> DrawResult<B> {
+        const CANDIDATES: [LabelPosition; 4] = [
+            LabelPosition::new(6, -12),
+            LabelPosition::new(6, 12),
+            LabelPosition::new(-6, -12),
+            LabelPosition::new(-6, 12),
         ];
         const STEPS: i32 = 10;
 
@@ -227,14 +247,14 @@ impl<B: DrawingBackend> Canvas<B> {
         for step in 0..=STEPS {
             let x = from_x + (to_x - from_x) * step / STEPS;
             let y = from_y + (to_y - from_y) * step / STEPS;
-            if self.label((x, y), &SPOTS, label)? {
+            if self.label((x, y), &CANDIDATES, label)? {
                 break;
             }
         }
         Ok(())
     }
 
-    pub(super) fn tooltip(&mut self, frame: Frame, text: String) {
+    pub(super) fn tooltip(&mut self, frame: Rect, text: String) {
         self.tooltips.push(Tooltip {
             frame,
             text,
@@ -242,7 +262,7 @@ impl<B: DrawingBackend> Canvas<B> {
         });
     }
 
-    fn paint_text(&self, (x, y): Point, align: HPos, label: &Label) -> Drawn<B> {
+    fn paint_text(&self, (x, y): Point, align: HPos, label: &Label) -> DrawResult<B> {
         if label.text.is_empty() {
             return Ok(());
         }
@@ -254,12 +274,12 @@ impl<B: DrawingBackend> Canvas<B> {
 }
 
 /// The area between the ends of the intervals of a curve.
-pub(super) fn band(curve: &[Sample], color: RGBColor) -> Polygon<(f64, f64)> {
-    let ends = curve
+pub(super) fn confidence_band(curve: &[SeriesPoint], color: RGBColor) -> Polygon<(f64, f64)> {
+    let intervals = curve
         .iter()
-        .map(|it| (it.x, it.interval.unwrap_or((it.y, it.y))));
-    let lower = ends.clone().map(|(x, (low, _))| (x, low));
-    let upper = ends.rev().map(|(x, (_, high))| (x, high));
+        .map(|point| (point.x, point.interval.unwrap_or((point.y, point.y))));
+    let lower = intervals.clone().map(|(x, (low, _))| (x, low));
+    let upper = intervals.rev().map(|(x, (_, high))| (x, high));
     Polygon::new(lower.chain(upper).collect::<Vec<_>>(), color.mix(0.18))
 }
 
@@ -273,6 +293,6 @@ pub(super) fn rows(count: usize, row_height: i32) -> i32 {
     i32::try_from(count).map_or(i32::MAX, |count| count.saturating_mul(row_height))
 }
 
-fn missed() -> ShapeStyle {
+fn violation_style() -> ShapeStyle {
     Tone::Failed.color().mix(0.08).filled()
 }

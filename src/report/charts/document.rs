@@ -4,8 +4,8 @@ use maud::{PreEscaped, html};
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 
-use super::canvas::{Canvas, Draw, Drawn, Tooltip, rows};
-use super::style::{IN_THE_DARK, INK, PX, SOFT};
+use super::canvas::{Canvas, Draw, DrawResult, Tooltip, rows};
+use super::style::{DARK_MODE_COLORS, INK, MUTED, PX};
 use super::typography::{Font, Label, is_printable};
 
 /// The space around the drawing in a file.
@@ -16,7 +16,7 @@ const MAX_HEADING_LINES: usize = 4;
 
 /// The CSS apart from colors. A font that is wider than Arial shrinks until its digits are as wide
 /// as Arial's.
-const SHAPES: &str = ".chart,.chart svg{overflow:visible;stroke-linejoin:round}\
+const BASE_CSS: &str = ".chart,.chart svg{overflow:visible;stroke-linejoin:round}\
                       .chart text{font-size-adjust:ch-width .556}";
 
 /// The words above a chart.
@@ -29,7 +29,7 @@ pub(super) struct Heading<'a> {
 impl Heading<'_> {
     fn lines(self, width: i32) -> Vec<Label> {
         let mut lines = Font::title(INK).wrap(self.title, width, MAX_HEADING_LINES);
-        lines.extend(Font::regular(SOFT).wrap(self.subtitle, width, MAX_HEADING_LINES));
+        lines.extend(Font::regular(MUTED).wrap(self.subtitle, width, MAX_HEADING_LINES));
         lines
     }
 }
@@ -39,7 +39,7 @@ impl Draw for Heading<'_> {
         rows(self.lines(width).len(), HEADING_LINE) + 10 * PX
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let mut y = HEADING_LINE / 2;
         for line in self.lines(canvas.width) {
             canvas.write((0, y), HPos::Left, &line)?;
@@ -54,7 +54,7 @@ pub(super) fn element(heading: Heading, plot: &impl Draw, width: i32) -> String 
     let view = format!("0 0 {width} {}", plot.height(width));
     let element = html! {
         svg .chart viewBox=(view) role="img" aria-label=(printable(heading.title)) {
-            (PreEscaped(drawing(plot, width)))
+            (PreEscaped(render_svg(plot, width)))
         }
     };
     element.into_string()
@@ -74,10 +74,10 @@ pub(super) fn file(heading: Heading, plot: &impl Draw, width: i32) -> String {
             style { (PreEscaped(file_style_sheet())) }
             rect width=(full_width) height=(height) fill="#FFFFFF" {}
             g transform={ "translate(" (MARGIN) " " (MARGIN) ")" } {
-                (PreEscaped(drawing(&heading, width)))
+                (PreEscaped(render_svg(&heading, width)))
             }
             g transform={ "translate(" (MARGIN) " " (below_heading) ")" } {
-                (PreEscaped(drawing(plot, width)))
+                (PreEscaped(render_svg(plot, width)))
             }
         }
     };
@@ -87,19 +87,19 @@ pub(super) fn file(heading: Heading, plot: &impl Draw, width: i32) -> String {
 /// The CSS in a file. Programs other than browsers skip a media query, but fail on `light-dark()`.
 fn file_style_sheet() -> String {
     let dark = color_rules(|_, dark| dark.to_owned());
-    format!("{SHAPES}@media screen and (prefers-color-scheme:dark){{{dark}}}")
+    format!("{BASE_CSS}@media screen and (prefers-color-scheme:dark){{{dark}}}")
 }
 
 /// The CSS for the charts of a page. They follow its `color-scheme`, which a switch may change.
 pub(crate) fn style_sheet() -> String {
-    SHAPES.to_owned() + &color_rules(|light, dark| format!("light-dark({light},{dark})"))
+    BASE_CSS.to_owned() + &color_rules(|light, dark| format!("light-dark({light},{dark})"))
 }
 
 /// Replaces each color, given its light and dark form. plotters writes colors as attributes,
 /// which any rule overrides.
 fn color_rules(replace: fn(&str, &str) -> String) -> String {
     let mut rules = String::new();
-    for (RGBColor(red, green, blue), dark) in IN_THE_DARK {
+    for (RGBColor(red, green, blue), dark) in DARK_MODE_COLORS {
         let light = format!("#{red:02X}{green:02X}{blue:02X}");
         let replacement = replace(&light, dark);
         for property in ["fill", "stroke"] {
@@ -110,7 +110,7 @@ fn color_rules(replace: fn(&str, &str) -> String) -> String {
 }
 
 /// plotters' own document, followed by the tooltips, which it cannot write.
-fn drawing(plot: &impl Draw, width: i32) -> String {
+fn render_svg(plot: &impl Draw, width: i32) -> String {
     let mut svg = String::new();
     let size = (width as u32, plot.height(width) as u32);
     let mut canvas = Canvas::new(SVGBackend::with_string(&mut svg, size).into_drawing_area());

@@ -5,18 +5,18 @@ use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
 
 use super::axis::Axis;
-use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
-use super::layout::Frame;
+use super::canvas::{Canvas, Draw, DrawResult, at_most, rows};
+use super::layout::Rect;
 use super::legend::{HALF_SYMBOL, Legend};
-use super::style::{INK, PX, SOFT, Tone, WIDTH};
-use super::typography::{Font, LINE, Label};
-use super::values::Value;
+use super::style::{INK, MUTED, PX, Tone, WIDTH};
+use super::typography::{Font, LINE_HEIGHT, Label};
+use super::values::LabeledValue;
 
 /// Whoever has more pairs chooses among them, and says so in [`Fit::footnote`].
 pub const MAX_PAIRS: usize = 24;
 
 const LEGEND_ROW: i32 = 30 * PX;
-const PAIR_ROW: i32 = 2 * LINE + GAP;
+const PAIR_ROW: i32 = 2 * LINE_HEIGHT + GAP;
 const GAP: i32 = 8 * PX;
 const HALF_BAR: i32 = 6 * PX;
 const MAX_FOOTNOTE_LINES: usize = 3;
@@ -34,8 +34,8 @@ pub struct Pair {
     pub name: String,
     /// Neighbors in the same block share a scale. Lines divide the blocks.
     pub block: usize,
-    pub measured: Value,
-    pub predicted: Value,
+    pub measured: LabeledValue,
+    pub predicted: LabeledValue,
     /// Stands below the name, such as `differs`.
     pub remark: String,
     pub tone: Tone,
@@ -50,19 +50,21 @@ struct BarColumn {
 
 impl Draw for Fit {
     fn height(&self, _width: i32) -> i32 {
-        LEGEND_ROW + rows(self.shown().len(), PAIR_ROW) + rows(self.footnote_lines().len(), LINE)
+        LEGEND_ROW
+            + rows(self.visible_pairs().len(), PAIR_ROW)
+            + rows(self.footnote_lines().len(), LINE_HEIGHT)
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         draw_legend(canvas)?;
 
         let column = self.bar_column();
         let mut top = LEGEND_ROW;
-        for block in self.shown().chunk_by(|a, b| a.block == b.block) {
+        for block in self.visible_pairs().chunk_by(|a, b| a.block == b.block) {
             let rule = [(0, top), (WIDTH, top + PX)];
             canvas
                 .area
-                .draw(&Rectangle::new(rule, SOFT.mix(0.2).filled()))?;
+                .draw(&Rectangle::new(rule, MUTED.mix(0.2).filled()))?;
 
             let values = block.iter().flat_map(Pair::values);
             let longest = values.filter_map(|value| value.number).fold(0.0, f64::max);
@@ -74,25 +76,29 @@ impl Draw for Fit {
         }
 
         for line in self.footnote_lines() {
-            canvas.write((0, top + LINE / 2), HPos::Left, &line)?;
-            top += LINE;
+            canvas.write((0, top + LINE_HEIGHT / 2), HPos::Left, &line)?;
+            top += LINE_HEIGHT;
         }
         Ok(())
     }
 }
 
 impl Fit {
-    fn shown(&self) -> &[Pair] {
+    fn visible_pairs(&self) -> &[Pair] {
         at_most(MAX_PAIRS, &self.pairs)
     }
 
     fn footnote_lines(&self) -> Vec<Label> {
-        Font::regular(SOFT).wrap(&self.footnote, WIDTH, MAX_FOOTNOTE_LINES)
+        Font::regular(MUTED).wrap(&self.footnote, WIDTH, MAX_FOOTNOTE_LINES)
     }
 
     fn bar_column(&self) -> BarColumn {
-        let names = self.shown().iter().flat_map(Pair::name_labels);
-        let values = self.shown().iter().flat_map(Pair::values).map(value_label);
+        let names = self.visible_pairs().iter().flat_map(Pair::name_labels);
+        let values = self
+            .visible_pairs()
+            .iter()
+            .flat_map(Pair::values)
+            .map(value_label);
 
         BarColumn {
             left: names.map(|label| label.width()).max().unwrap_or(0) + GAP,
@@ -102,20 +108,20 @@ impl Fit {
 }
 
 impl Pair {
-    fn values(&self) -> [&Value; 2] {
+    fn values(&self) -> [&LabeledValue; 2] {
         [&self.measured, &self.predicted]
     }
 
     /// The two lines to the left of the bars. A long name takes both, unless there is a remark.
     fn name_labels(&self) -> Vec<Label> {
-        const ROOM: i32 = WIDTH / 2;
+        const MAX_WIDTH: i32 = WIDTH / 2;
 
         let font = Font::regular(INK);
         if self.remark.is_empty() {
-            return font.wrap(&self.name, ROOM, 2);
+            return font.wrap(&self.name, MAX_WIDTH, 2);
         }
-        let remark = Font::bold(self.tone.ink()).fit(&self.remark, ROOM);
-        vec![font.fit(&self.name, ROOM), remark]
+        let remark = Font::bold(self.tone.ink()).fit(&self.remark, MAX_WIDTH);
+        vec![font.fit(&self.name, MAX_WIDTH), remark]
     }
 
     fn draw<B: DrawingBackend>(
@@ -124,14 +130,19 @@ impl Pair {
         top: i32,
         scale: &Axis,
         column: BarColumn,
-    ) -> Drawn<B> {
-        let first_line = top + GAP / 2 + LINE / 2;
-        let lines = [first_line, first_line + LINE];
+    ) -> DrawResult<B> {
+        let first_line = top + GAP / 2 + LINE_HEIGHT / 2;
+        let lines = [first_line, first_line + LINE_HEIGHT];
         for (label, y) in self.name_labels().iter().zip(lines) {
             canvas.write((0, y), HPos::Left, label)?;
         }
 
-        for ((value, (_, style)), y) in self.values().into_iter().zip(bars(self.tone)).zip(lines) {
+        for ((value, (_, style)), y) in self
+            .values()
+            .into_iter()
+            .zip(bar_styles(self.tone))
+            .zip(lines)
+        {
             let length = value.number.unwrap_or(scale.high());
             let end = scale.map(&length, (column.left, column.right));
             let corners = [(column.left, y - HALF_BAR), (end, y + HALF_BAR)];
@@ -145,13 +156,13 @@ impl Pair {
             self.measured.with_interval(),
             self.predicted.with_interval()
         );
-        canvas.tooltip(Frame::between((0, top), (WIDTH, top + PAIR_ROW)), text);
+        canvas.tooltip(Rect::between((0, top), (WIDTH, top + PAIR_ROW)), text);
         Ok(())
     }
 }
 
-fn draw_legend<B: DrawingBackend>(canvas: &mut Canvas<B>) -> Drawn<B> {
-    let (names, styles): (Vec<_>, Vec<_>) = bars(Tone::Neutral).into_iter().unzip();
+fn draw_legend<B: DrawingBackend>(canvas: &mut Canvas<B>) -> DrawResult<B> {
+    let (names, styles): (Vec<_>, Vec<_>) = bar_styles(Tone::Neutral).into_iter().unzip();
     let centers = Legend::new(names.into_iter(), WIDTH).draw(canvas, 0)?;
     for ((x, y), style) in centers.into_iter().zip(styles) {
         let corners = [
@@ -164,13 +175,13 @@ fn draw_legend<B: DrawingBackend>(canvas: &mut Canvas<B>) -> Drawn<B> {
 }
 
 /// The names and looks of the two bars of a pair.
-fn bars(tone: Tone) -> [(&'static str, ShapeStyle); 2] {
+fn bar_styles(tone: Tone) -> [(&'static str, ShapeStyle); 2] {
     [
         ("measured", tone.color().filled()),
         ("predicted", tone.color().mix(0.4).filled()),
     ]
 }
 
-fn value_label(value: &Value) -> Label {
+fn value_label(value: &LabeledValue) -> Label {
     Font::regular(INK).fit(&value.text, WIDTH * 3 / 10)
 }

@@ -7,11 +7,11 @@ use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
 
-use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
-use super::layout::Frame;
+use super::canvas::{Canvas, Draw, DrawResult, at_most, rows};
+use super::layout::Rect;
 use super::style::{INK, PAPER, PX, Tone, WIDTH};
-use super::typography::{Font, LINE, Label};
-use super::values::Value;
+use super::typography::{Font, LINE_HEIGHT, Label};
+use super::values::LabeledValue;
 
 /// The most rows, and the most columns.
 pub(crate) const MAX_SIDE: usize = 10;
@@ -34,7 +34,7 @@ pub struct Heatmap {
 
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct HeatmapCell {
-    pub(crate) value: Option<Value>,
+    pub(crate) value: Option<LabeledValue>,
     /// Goes below the value, such as `fails`.
     pub(crate) remark: String,
     /// Whether the configuration rules out what the metric counts.
@@ -43,52 +43,53 @@ pub(crate) struct HeatmapCell {
 }
 
 /// Columns that don't fit side by side continue in another block below.
-struct Blocks {
+struct GridLayout {
     columns: Vec<Range<usize>>,
     left: i32,
     cell_width: i32,
-    head_height: i32,
+    header_height: i32,
     row_height: i32,
 }
 
 impl Draw for Heatmap {
     fn height(&self, _width: i32) -> i32 {
-        let blocks = self.blocks();
-        let block = blocks.head_height + rows(self.rows().len(), blocks.row_height);
-        rows(blocks.columns.len().max(1), block)
+        let layout = self.layout();
+        let block_height = layout.header_height + rows(self.rows().len(), layout.row_height);
+        rows(layout.columns.len().max(1), block_height)
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
-        let blocks = self.blocks();
-        let numbers = self.cells().filter_map(|it| it.value.as_ref()?.number);
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
+        let layout = self.layout();
+        let numbers = self.cells().filter_map(|cell| cell.value.as_ref()?.number);
         let (lowest, highest) = numbers.minmax().into_option().unwrap_or_default();
         let frame = |column: usize, top: i32, height: i32| {
-            let left = blocks.left + rows(column, blocks.cell_width);
-            Frame::between(
+            let left = layout.left + rows(column, layout.cell_width);
+            Rect::between(
                 (left + GAP, top + GAP),
-                (left + blocks.cell_width, top + height),
+                (left + layout.cell_width, top + height),
             )
         };
 
         let mut top = 0;
-        for columns in &blocks.columns {
+        for columns in &layout.columns {
             for (column, name) in self.columns[columns.clone()].iter().enumerate() {
-                let lines = wrap(Font::regular(INK), name, blocks.cell_width);
-                write_centered(canvas, frame(column, top, blocks.head_height), &lines)?;
+                let lines = wrap(Font::regular(INK), name, layout.cell_width);
+                write_centered(canvas, frame(column, top, layout.header_height), &lines)?;
             }
-            top += blocks.head_height;
+            top += layout.header_height;
 
             for (name, cells) in self.rows().iter().zip(&self.cells) {
                 let lines = row_name(name);
-                let first_line = top + (blocks.row_height + GAP - rows(lines.len(), LINE)) / 2;
+                let first_line =
+                    top + (layout.row_height + GAP - rows(lines.len(), LINE_HEIGHT)) / 2;
                 canvas.write_lines((0, first_line), HPos::Left, &lines)?;
 
                 let cells = cells.iter().take(columns.end).skip(columns.start);
                 for (column, cell) in cells.enumerate() {
                     let color = cell.color(self.tone, lowest..highest);
-                    cell.draw(canvas, frame(column, top, blocks.row_height), color)?;
+                    cell.draw(canvas, frame(column, top, layout.row_height), color)?;
                 }
-                top += blocks.row_height;
+                top += layout.row_height;
             }
         }
         Ok(())
@@ -106,38 +107,39 @@ impl Heatmap {
             .flat_map(|row| at_most(MAX_SIDE, row))
     }
 
-    fn blocks(&self) -> Blocks {
+    fn layout(&self) -> GridLayout {
         let names = self.rows().iter().flat_map(|name| row_name(name));
-        let left = names.map(|it| it.width()).max().unwrap_or(0);
+        let left = names.map(|label| label.width()).max().unwrap_or(0);
         let columns = at_most(MAX_SIDE, &self.columns);
 
-        let names = self.cells().map(|it| &it.remark).chain(columns);
-        let values = self.cells().map(|it| (Font::bold(INK), it.text()));
-        let texts = values.chain(names.map(|it| (Font::regular(INK), it.as_str())));
+        let names = self.cells().map(|cell| &cell.remark).chain(columns);
+        let values = self.cells().map(|cell| (Font::bold(INK), cell.text()));
+        let texts = values.chain(names.map(|name| (Font::regular(INK), name.as_str())));
         let widths = texts.flat_map(|(font, text)| {
             text.split(' ')
                 .map(move |word| font.fit(word, WIDTH / 3).width())
         });
-        let fitting = (WIDTH - left) / (widths.max().unwrap_or(0) + GAP + 2 * PADDING);
+        let max_columns = (WIDTH - left) / (widths.max().unwrap_or(0) + GAP + 2 * PADDING);
 
-        let block_count = columns.len().div_ceil(fitting as usize).max(1);
+        let block_count = columns.len().div_ceil(max_columns as usize).max(1);
         let per_block = columns.len().div_ceil(block_count).max(1);
         let cell_width = (WIDTH - left) / rows(per_block, 1);
 
-        let heads = columns
+        let header_lines = columns
             .iter()
-            .map(|it| wrap(Font::regular(INK), it, cell_width).len());
-        let lines = self.cells().map(|it| it.lines(cell_width).len());
-        let height = |lines: Option<usize>| rows(lines.unwrap_or(1), LINE) + GAP + 2 * PADDING;
+            .map(|name| wrap(Font::regular(INK), name, cell_width).len());
+        let lines = self.cells().map(|cell| cell.lines(cell_width).len());
+        let height =
+            |lines: Option<usize>| rows(lines.unwrap_or(1), LINE_HEIGHT) + GAP + 2 * PADDING;
         let starts = (0..columns.len()).step_by(per_block);
 
-        Blocks {
+        GridLayout {
             columns: starts
-                .map(|it| it..(it + per_block).min(columns.len()))
+                .map(|start| start..(start + per_block).min(columns.len()))
                 .collect(),
             left,
             cell_width,
-            head_height: height(heads.max()),
+            header_height: height(header_lines.max()),
             row_height: height(lines.max())
                 .max(MIN_ROW)
                 .max(MIN_BODY / rows(self.rows().len().max(3), 1)),
@@ -147,7 +149,7 @@ impl Heatmap {
 
 impl HeatmapCell {
     fn text(&self) -> &str {
-        self.value.as_ref().map_or("", |it| &it.text)
+        self.value.as_ref().map_or("", |value| &value.text)
     }
 
     fn lines(&self, cell_width: i32) -> Vec<Label> {
@@ -159,7 +161,7 @@ impl HeatmapCell {
 
     /// The higher the value, the stronger the tint. Only "never" has a solid color.
     fn color(&self, tone: Tone, values: Range<f64>) -> RGBAColor {
-        let intensity = match self.value.as_ref().map(|it| it.number) {
+        let intensity = match self.value.as_ref().map(|value| value.number) {
             _ if self.is_never => return Tone::New.color().into(),
             None | Some(Some(0.0)) => return Tone::Neutral.color().mix(0.06),
             Some(None) => 1.0,
@@ -176,11 +178,11 @@ impl HeatmapCell {
     fn draw<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
-        frame: Frame,
+        frame: Rect,
         color: RGBAColor,
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         if self.is_chosen {
-            let inside = frame.grown(-2 * PX);
+            let inside = frame.inflate(-2 * PX);
             canvas.fill(frame, INK)?;
             canvas.fill(inside, PAPER)?;
             canvas.fill(inside, color)?;
@@ -205,9 +207,9 @@ fn wrap(font: Font, text: &str, cell_width: i32) -> Vec<Label> {
 
 fn write_centered<B: DrawingBackend>(
     canvas: &mut Canvas<B>,
-    frame: Frame,
+    frame: Rect,
     lines: &[Label],
-) -> Drawn<B> {
-    let top = frame.top.midpoint(frame.bottom) - rows(lines.len(), LINE) / 2;
+) -> DrawResult<B> {
+    let top = frame.top.midpoint(frame.bottom) - rows(lines.len(), LINE_HEIGHT) / 2;
     canvas.write_lines((frame.left.midpoint(frame.right), top), HPos::Center, lines)
 }

@@ -3,7 +3,7 @@
 use plotters::prelude::DrawingBackend;
 use plotters::style::text_anchor::HPos;
 
-use super::canvas::{Canvas, Drawn};
+use super::canvas::{Canvas, DrawResult};
 use super::layout::Point;
 use super::style::{INK, PX};
 use super::typography::{Font, Label};
@@ -47,7 +47,7 @@ impl Legend {
         &self,
         canvas: &mut Canvas<B>,
         top: i32,
-    ) -> Drawn<B, Vec<Point>> {
+    ) -> DrawResult<B, Vec<Point>> {
         let mut centers = Vec::new();
         for ((x, y), label) in &self.entries {
             let middle = top + y + ROW / 2;

@@ -9,11 +9,13 @@ use edgelag_base::math::log10;
 
 use super::axis::{Axis, TWO_DECADES, Tick};
 use super::callouts::{Callout, Callouts};
-use super::canvas::{Canvas, Draw, Drawn, TICK_ROW, TITLE_ROW, at_most, band, rows};
-use super::layout::{Frame, Point, frames_along};
-use super::style::{INK, PAPER, PX, SERIES, SOFT, Tone, stroke};
-use super::typography::{Font, LINE};
-use super::values::{Limit, Quantity, Sample};
+use super::canvas::{
+    Canvas, Draw, DrawResult, TICK_ROW, TITLE_ROW, at_most, confidence_band, rows,
+};
+use super::layout::{Point, Rect, rects_along};
+use super::style::{INK, MUTED, PAPER, PX, SERIES, Tone, stroke};
+use super::typography::{Font, LINE_HEIGHT};
+use super::values::{AxisQuantity, Limit, SeriesPoint};
 
 /// Each series needs its own color.
 pub(crate) const MAX_SERIES: usize = SERIES.len();
@@ -38,7 +40,7 @@ const DOT_RADIUS: i32 = 3 * PX;
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Lines {
     pub(crate) x: Domain,
-    pub(crate) y: Quantity,
+    pub(crate) y: AxisQuantity,
     pub(crate) series: Vec<LegendEntry>,
     pub(crate) facets: Vec<Facet>,
     /// A horizontal reference line, such as the capacity.
@@ -80,7 +82,7 @@ pub(crate) struct Line {
     /// A position in [`Lines::series`].
     pub(crate) series: usize,
     /// From left to right.
-    pub(crate) samples: Vec<Sample>,
+    pub(crate) samples: Vec<SeriesPoint>,
 }
 
 impl Draw for Lines {
@@ -89,7 +91,7 @@ impl Draw for Lines {
         rows(facet_rows, self.facet_height()) + TITLE_ROW
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let (x, y) = (self.x_axis(), self.y_axis());
         let columns = self.columns(canvas.width);
         let pitch = (canvas.width + FACET_GAP) / rows(columns, 1);
@@ -99,8 +101,8 @@ impl Draw for Lines {
             let bottom = top + self.facet_height();
             for (column, facet) in (0..).zip(row) {
                 let left = column * pitch;
-                let frame = Frame::between((left, top), (left + pitch - FACET_GAP, bottom));
-                self.draw_facet(&mut canvas.part(frame), facet, [&x, &y])?;
+                let frame = Rect::between((left, top), (left + pitch - FACET_GAP, bottom));
+                self.draw_facet(&mut canvas.subcanvas(frame), facet, [&x, &y])?;
             }
             top = bottom;
         }
@@ -110,7 +112,7 @@ impl Draw for Lines {
             Domain::SecondsSinceWrite => "Time since the write",
             Domain::SecondsOfTrial => "Simulated time",
         });
-        let title = Font::regular(SOFT).fit(&title, canvas.width);
+        let title = Font::regular(MUTED).fit(&title, canvas.width);
         canvas.write(
             (canvas.width / 2, top + TITLE_ROW / 2),
             HPos::Center,
@@ -120,7 +122,7 @@ impl Draw for Lines {
 }
 
 impl Lines {
-    fn has_several_facets(&self) -> bool {
+    fn has_multiple_facets(&self) -> bool {
         self.facets.len() > 1
     }
 
@@ -140,7 +142,7 @@ impl Lines {
     }
 
     fn facet_height(&self) -> i32 {
-        if self.has_several_facets() {
+        if self.has_multiple_facets() {
             175 * PX
         } else {
             260 * PX
@@ -148,7 +150,7 @@ impl Lines {
     }
 
     fn color(&self, series: usize) -> RGBColor {
-        let tone = self.series.get(series).and_then(|it| it.tone);
+        let tone = self.series.get(series).and_then(|entry| entry.tone);
         match tone {
             // Gray would fade into the shading of a fault.
             Some(Tone::Neutral) => INK,
@@ -158,7 +160,7 @@ impl Lines {
     }
 
     fn x_axis(&self) -> Axis {
-        let times = self.lines().flat_map(Line::samples).map(|it| it.x);
+        let times = self.lines().flat_map(Line::samples).map(|point| point.x);
         let end = times.fold(0.0, f64::max);
 
         match self.x {
@@ -174,21 +176,21 @@ impl Lines {
             }
             Domain::SecondsSinceWrite => {
                 // On a linear axis, a line that falls much sooner than another would be invisible.
-                let soonest = self.lines().filter_map(Line::half_life).fold(end, f64::min);
-                if end > TWO_DECADES * soonest {
-                    return Axis::logarithmic(Quantity::Seconds, soonest / 2.0, end);
+                let min_half_life = self.lines().filter_map(Line::half_life).fold(end, f64::min);
+                if end > TWO_DECADES * min_half_life {
+                    return Axis::logarithmic(AxisQuantity::Seconds, min_half_life / 2.0, end);
                 }
-                Axis::linear(Quantity::Seconds, 1.05 * end, 7)
+                Axis::linear(AxisQuantity::Seconds, 1.05 * end, 7)
             }
             Domain::SecondsOfTrial => {
-                let steps = if self.has_several_facets() { 3 } else { 6 };
-                Axis::linear(Quantity::Seconds, end, steps).ending_at(1.15 * end)
+                let steps = if self.has_multiple_facets() { 3 } else { 6 };
+                Axis::linear(AxisQuantity::Seconds, end, steps).ending_at(1.15 * end)
             }
         }
     }
 
     fn y_axis(&self) -> Axis {
-        let values = self.lines().flat_map(Line::samples).map(|it| it.y);
+        let values = self.lines().flat_map(Line::samples).map(|point| point.y);
         let values = values.chain(self.limit.as_ref().map(|limit| limit.at));
         let (lowest, highest) = values.minmax().into_option().unwrap_or_default();
         if self.x == Domain::Quantile {
@@ -197,7 +199,7 @@ impl Lines {
         Axis::linear(
             self.y,
             highest,
-            if self.has_several_facets() { 4 } else { 5 },
+            if self.has_multiple_facets() { 4 } else { 5 },
         )
     }
 
@@ -206,12 +208,12 @@ impl Lines {
         canvas: &mut Canvas<B>,
         facet: &Facet,
         [x, y]: [&Axis; 2],
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         let mut top = 16 * PX;
-        if self.has_several_facets() {
+        if self.has_multiple_facets() {
             let name = Font::bold(INK).fit(&facet.name, canvas.width);
             canvas.write((0, top), HPos::Left, &name)?;
-            top += LINE + 6 * PX;
+            top += LINE_HEIGHT + 6 * PX;
         }
         let mut frame = canvas.frame_for(top..self.facet_height() - TICK_ROW, x, y);
         if self.x == Domain::Quantile {
@@ -222,12 +224,12 @@ impl Lines {
         for &(from, to) in at_most(MAX_INCIDENTS, &facet.incidents) {
             let [left, right] = [from, to].map(|time| canvas.locate(&panel, (time, 0.0)).0);
             // Even the shortest one stays visible.
-            let shaded = Frame {
+            let region = Rect {
                 left,
                 right: right.max(left + 2 * PX),
                 ..frame
             };
-            canvas.fill(shaded, Tone::Neutral.color().mix(0.15))?;
+            canvas.fill(region, Tone::Neutral.color().mix(0.15))?;
         }
 
         if let Some(limit) = &self.limit {
@@ -250,15 +252,17 @@ impl Lines {
             }
 
             let color = self.color(line.series);
-            if samples.iter().any(|it| it.interval.is_some()) {
-                panel.draw_series([band(&samples, color)])?;
+            if samples.iter().any(|point| point.interval.is_some()) {
+                panel.draw_series([confidence_band(&samples, color)])?;
             }
-            let points = samples.iter().map(|it| canvas.locate(&panel, (it.x, it.y)));
+            let points = samples
+                .iter()
+                .map(|point| canvas.locate(&panel, (point.x, point.y)));
             let points = points.dedup().collect_vec();
-            if let [only] = points[..] {
+            if let [point] = points[..] {
                 canvas
                     .area
-                    .draw(&Circle::new(only, DOT_RADIUS, color.filled()))?;
+                    .draw(&Circle::new(point, DOT_RADIUS, color.filled()))?;
             }
             canvas.area.draw(&PathElement::new(
                 points.clone(),
@@ -281,16 +285,16 @@ impl Lines {
     fn label_ends<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
-        frame: Frame,
+        frame: Rect,
         paths: &[Path],
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         let series = at_most(MAX_SERIES, &self.series);
-        let max_lines = ((frame.bottom / LINE) as usize / series.len().max(1)).max(1);
+        let max_lines = ((frame.bottom / LINE_HEIGHT) as usize / series.len().max(1)).max(1);
 
         let mut labels = Vec::new();
         for (index, entry) in series.iter().enumerate() {
-            let own = paths.iter().filter(|path| path.series == index);
-            if let Some(&end) = own.filter_map(|path| path.points.last()).max() {
+            let series_paths = paths.iter().filter(|path| path.series == index);
+            if let Some(&end) = series_paths.filter_map(|path| path.points.last()).max() {
                 // Break after a comma instead of inside `p99 145 ms`.
                 let font = Font::regular(self.color(index));
                 let phrases = entry.text.split_inclusive([':', ',']);
@@ -307,21 +311,23 @@ impl Lines {
 
         let mut remaining: i32 = labels
             .iter()
-            .map(|(.., lines)| rows(lines.len(), LINE))
+            .map(|(.., lines)| rows(lines.len(), LINE_HEIGHT))
             .sum();
         let mut top = 0;
         for (end, index, lines) in labels {
-            top = (end.1 - LINE / 2).min(frame.bottom - remaining).max(top);
+            top = (end.1 - LINE_HEIGHT / 2)
+                .min(frame.bottom - remaining)
+                .max(top);
             let left = frame.right + LEADER_WIDTH;
-            let leader = [end, (left - 2 * PX, top + LINE / 2)];
+            let leader = [end, (left - 2 * PX, top + LINE_HEIGHT / 2)];
             canvas.area.draw(&PathElement::new(
                 leader,
                 stroke(self.color(index).mix(0.4), 1.0),
             ))?;
             canvas.write_lines((left, top), HPos::Left, &lines)?;
 
-            top += rows(lines.len(), LINE);
-            remaining -= rows(lines.len(), LINE);
+            top += rows(lines.len(), LINE_HEIGHT);
+            remaining -= rows(lines.len(), LINE_HEIGHT);
         }
         Ok(())
     }
@@ -339,33 +345,33 @@ impl Lines {
     fn label_paths<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
-        frame: Frame,
+        frame: Rect,
         paths: &[Path],
-    ) -> Drawn<B> {
-        let mut all = Vec::new();
+    ) -> DrawResult<B> {
+        let mut items = Vec::new();
         for (series, entry) in at_most(MAX_SERIES, &self.series).iter().enumerate() {
-            let Some(marker) = label_anchor(series, paths, frame, &all) else {
+            let Some(marker) = label_anchor(series, paths, frame, &items) else {
                 continue;
             };
             let color = entry.tone.map_or(self.color(series), Tone::ink);
-            let room = (frame.width() / 2).max(MIN_LABEL_WIDTH);
-            all.push(Callout {
+            let max_width = (frame.width() / 2).max(MIN_LABEL_WIDTH);
+            items.push(Callout {
                 marker,
                 radius: 2 * PX,
-                lines: Font::regular(color).wrap(&entry.text, room, 3),
+                lines: Font::regular(color).wrap(&entry.text, max_width, 3),
             });
         }
 
         let segments = paths.iter().flat_map(|path| path.points.array_windows());
         let callouts = Callouts {
-            all,
-            bounds: Frame {
-                top: frame.top - LINE * 3 / 4,
+            items,
+            bounds: Rect {
+                top: frame.top - LINE_HEIGHT * 3 / 4,
                 right: canvas.width,
                 ..frame
             },
-            avoided: segments
-                .flat_map(|&[from, to]| frames_along(from, to))
+            soft_obstacles: segments
+                .flat_map(|&[from, to]| rects_along(from, to))
                 .collect(),
             background: PAPER,
         };
@@ -380,15 +386,18 @@ impl Facet {
 }
 
 impl Line {
-    fn samples(&self) -> &[Sample] {
+    fn samples(&self) -> &[SeriesPoint] {
         at_most(MAX_SAMPLES, &self.samples)
     }
 
     /// Where it has fallen below half of its first value.
     fn half_life(&self) -> Option<f64> {
         let half = self.samples.first()?.y / 2.0;
-        let reached = self.samples().iter().find(|it| it.x > 0.0 && it.y < half)?;
-        Some(reached.x)
+        let crossing = self
+            .samples()
+            .iter()
+            .find(|point| point.x > 0.0 && point.y < half)?;
+        Some(crossing.x)
     }
 }
 
@@ -399,33 +408,33 @@ struct Path {
 }
 
 /// Returns the point of a series that is farthest from other lines, axes, and earlier labels.
-fn label_anchor(series: usize, paths: &[Path], frame: Frame, earlier: &[Callout]) -> Option<Point> {
+fn label_anchor(series: usize, paths: &[Path], frame: Rect, earlier: &[Callout]) -> Option<Point> {
     const MAX_CANDIDATES: usize = 60;
     /// More room than this doesn't make a label any clearer.
-    const AMPLE: i32 = 50 * PX;
+    const MAX_CLEARANCE: i32 = 50 * PX;
 
-    let (own, others): (Vec<&Path>, Vec<&Path>) =
+    let (series_paths, other_paths): (Vec<&Path>, Vec<&Path>) =
         paths.iter().partition(|path| path.series == series);
-    let candidates = own
+    let candidates = series_paths
         .iter()
         .flat_map(|path| &path.points)
         .copied()
         .collect_vec();
 
-    let room = |&(x, y): &Point| {
+    let clearance = |&(x, y): &Point| {
         let distance = |(other_x, other_y): Point| (x - other_x).abs() / 3 + (y - other_y).abs();
-        let to_lines = others
+        let to_lines = other_paths
             .iter()
             .flat_map(|path| &path.points)
             .map(|&point| distance(point));
         let to_labels = earlier.iter().map(|callout| distance(callout.marker));
         let to_axes = [frame.bottom - y, x - frame.left, frame.right - x];
-        3 * to_lines.fold(AMPLE, i32::min)
-            + to_labels.fold(AMPLE, i32::min)
-            + to_axes.into_iter().fold(AMPLE, i32::min)
+        3 * to_lines.fold(MAX_CLEARANCE, i32::min)
+            + to_labels.fold(MAX_CLEARANCE, i32::min)
+            + to_axes.into_iter().fold(MAX_CLEARANCE, i32::min)
     };
     let step = candidates.len() / MAX_CANDIDATES + 1;
-    candidates.into_iter().step_by(step).max_by_key(room)
+    candidates.into_iter().step_by(step).max_by_key(clearance)
 }
 
 /// 1 for 90%, 2 for 99%, and so on.

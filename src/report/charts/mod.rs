@@ -15,11 +15,11 @@ mod layout;
 mod legend;
 pub(crate) mod lines;
 pub(crate) mod map;
+pub mod narrative;
 #[cfg(feature = "png")]
 mod raster;
 pub(crate) mod setting;
 mod shape;
-pub mod story;
 mod style;
 pub(crate) mod table;
 pub(crate) mod trade_off;
@@ -29,7 +29,7 @@ pub mod values;
 use plotters::prelude::DrawingBackend;
 use serde::{Deserialize, Serialize};
 
-use canvas::{Canvas, Draw, Drawn};
+use canvas::{Canvas, Draw, DrawResult};
 use document::Heading;
 pub(crate) use document::style_sheet;
 pub use style::Tone;
@@ -61,10 +61,10 @@ pub enum Plot {
     Bars(bars::Bars),
     Table(table::BarTable),
     Heatmap(heatmap::Heatmap),
-    Setting(setting::Setting),
+    Setting(setting::SettingChart),
     TradeOff(trade_off::TradeOff),
     Fit(fit::Fit),
-    Story(story::Story),
+    Story(narrative::NarrativeChart),
 }
 
 /// A value that a chart draws as a bar.
@@ -83,9 +83,9 @@ impl Chart {
     pub fn for_bars(title: &str, values: impl IntoIterator<Item = NamedValue>) -> Chart {
         let bars = values.into_iter().map(|value| bars::Bar {
             name: value.name,
-            value: values::Value {
+            value: values::LabeledValue {
                 bounds: None,
-                number: Some(values::for_drawing(value.number)),
+                number: Some(values::round_for_chart(value.number)),
                 is_at_least: false,
                 text: value.text,
                 interval: String::new(),
@@ -167,7 +167,7 @@ impl Draw for Plot {
         }
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         match self {
             Plot::Map(plot) => plot.draw(canvas),
             Plot::Lines(plot) => plot.draw(canvas),

@@ -6,13 +6,13 @@ use std::sync::Once;
 use plotters::prelude::*;
 use plotters::style::register_font;
 
-use super::canvas::{Canvas, Draw, Drawn};
+use super::canvas::{Canvas, Draw, DrawResult};
 use super::document::{Heading, MARGIN};
 use super::style::PX;
-use super::typography::FAMILY;
+use super::typography::FONT_FAMILY;
 
 /// The units in a pixel of the file, in each direction.
-const SHRINK: usize = PX as usize / 3;
+const SUPERSAMPLING: usize = PX as usize / 3;
 /// Red, green and blue.
 const CHANNELS: usize = 3;
 
@@ -22,13 +22,16 @@ pub(super) fn png(heading: Heading, plot: &impl Draw, width: i32) -> Vec<u8> {
     let height = (heading.height(width) + plot.height(width) + 2 * MARGIN) as usize;
     let width = (width + 2 * MARGIN) as usize;
 
-    let mut large = vec![u8::MAX; width * height * CHANNELS];
-    let backend = BitMapBackend::with_buffer(&mut large, (width as u32, height as u32));
+    let mut supersampled = vec![u8::MAX; width * height * CHANNELS];
+    let backend = BitMapBackend::with_buffer(&mut supersampled, (width as u32, height as u32));
     paint(backend, heading, plot).expect("painting with the built-in fonts cannot fail");
 
-    let small = shrink(&large, width);
-    let size = ((width / SHRINK) as u32, (height / SHRINK) as u32);
-    encode(&small, size).expect("the pixels fill the picture")
+    let downsampled = downsample(&supersampled, width);
+    let size = (
+        (width / SUPERSAMPLING) as u32,
+        (height / SUPERSAMPLING) as u32,
+    );
+    encode(&downsampled, size).expect("the pixels fill the picture")
 }
 
 /// An installed program cannot count on the fonts of its system.
@@ -41,37 +44,42 @@ fn register_fonts() {
 
     REGISTERED.call_once(|| {
         for (weight, font) in FONTS {
-            let result = register_font(FAMILY, weight, font);
+            let result = register_font(FONT_FAMILY, weight, font);
             assert!(result.is_ok(), "the built-in fonts are valid");
         }
     });
 }
 
-fn paint<B: DrawingBackend>(backend: B, heading: Heading, plot: &impl Draw) -> Drawn<B> {
+fn paint<B: DrawingBackend>(backend: B, heading: Heading, plot: &impl Draw) -> DrawResult<B> {
     let area = backend.into_drawing_area();
-    let inside = Canvas::new(area.margin(MARGIN, MARGIN, MARGIN, MARGIN));
-    let (top, rest) = inside.area.split_vertically(heading.height(inside.width));
+    let content = Canvas::new(area.margin(MARGIN, MARGIN, MARGIN, MARGIN));
+    let (top, rest) = content.area.split_vertically(heading.height(content.width));
 
     heading.draw(&mut Canvas::new(top))?;
     plot.draw(&mut Canvas::new(rest))
 }
 
-/// The mean of each square of [`SHRINK`] units.
-fn shrink(large: &[u8], width: usize) -> Vec<u8> {
-    let mut small = Vec::new();
-    for band in large.chunks_exact(width * CHANNELS * SHRINK) {
-        let mut sums = vec![0; width / SHRINK * CHANNELS];
+/// The mean of each square of [`SUPERSAMPLING`] units.
+fn downsample(supersampled: &[u8], width: usize) -> Vec<u8> {
+    let mut downsampled = Vec::new();
+    for band in supersampled.chunks_exact(width * CHANNELS * SUPERSAMPLING) {
+        let mut sums = vec![0; width / SUPERSAMPLING * CHANNELS];
         for row in band.chunks_exact(width * CHANNELS) {
-            for (column, unit) in (0..width / SHRINK * SHRINK).zip(row.chunks_exact(CHANNELS)) {
-                let first = column / SHRINK * CHANNELS;
-                sums[first] += usize::from(unit[0]);
-                sums[first + 1] += usize::from(unit[1]);
-                sums[first + 2] += usize::from(unit[2]);
+            for (column, pixel) in
+                (0..width / SUPERSAMPLING * SUPERSAMPLING).zip(row.chunks_exact(CHANNELS))
+            {
+                let offset = column / SUPERSAMPLING * CHANNELS;
+                sums[offset] += usize::from(pixel[0]);
+                sums[offset + 1] += usize::from(pixel[1]);
+                sums[offset + 2] += usize::from(pixel[2]);
             }
         }
-        small.extend(sums.iter().map(|sum| (sum / (SHRINK * SHRINK)) as u8));
+        downsampled.extend(
+            sums.iter()
+                .map(|sum| (sum / (SUPERSAMPLING * SUPERSAMPLING)) as u8),
+        );
     }
-    small
+    downsampled
 }
 
 fn encode(pixels: &[u8], (width, height): (u32, u32)) -> Result<Vec<u8>, png::EncodingError> {

@@ -8,11 +8,13 @@ use serde::{Deserialize, Serialize};
 use edgelag_base::math::log10;
 
 use super::axis::{Axis, LOG_SCALE, TWO_DECADES, Tick};
-use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, band};
-use super::layout::{Frame, Point, Spot};
-use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
-use super::typography::{Font, LINE};
-use super::values::{Limit, Quantity, Sample, Value};
+use super::canvas::{
+    Canvas, Draw, DrawResult, Panel, TICK_ROW, TITLE_ROW, at_most, confidence_band,
+};
+use super::layout::{LabelPosition, Point, Rect};
+use super::style::{INK, MUTED, PX, Tone, WIDTH, stroke};
+use super::typography::{Font, LINE_HEIGHT};
+use super::values::{AxisQuantity, LabeledValue, Limit, SeriesPoint};
 
 const MAX_POINTS: usize = 1_000;
 /// More points are only a line.
@@ -21,13 +23,13 @@ const TOP: i32 = 28 * PX;
 const BOTTOM: i32 = 250 * PX;
 /// The axis ends at this many times an upper limit, if values are far beyond it. They would
 /// otherwise flatten those that matter.
-const REACH: f64 = 1.5;
+const HEADROOM: f64 = 1.5;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Setting {
+pub struct SettingChart {
     /// The title of the horizontal axis, such as `TTL`.
     pub(crate) name: String,
-    pub(crate) quantity: Quantity,
+    pub(crate) quantity: AxisQuantity,
     pub(crate) tone: Tone,
     pub(crate) limit: Option<Limit>,
     /// In ascending order of the setting.
@@ -40,7 +42,7 @@ pub(crate) struct SettingPoint {
     pub(crate) at: f64,
     /// Such as `60 s`.
     pub(crate) name: String,
-    pub(crate) value: Value,
+    pub(crate) value: LabeledValue,
     /// Whether the value misses its threshold.
     pub(crate) misses: bool,
     /// Whether the summary recommends this value of the setting.
@@ -55,12 +57,12 @@ struct Dot<'a> {
     y: Option<f64>,
 }
 
-impl Draw for Setting {
+impl Draw for SettingChart {
     fn height(&self, _width: i32) -> i32 {
         BOTTOM + TICK_ROW + TITLE_ROW
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let y = self.metric_axis();
         let dots = self.dots(&y);
         let x = setting_axis(&dots);
@@ -70,33 +72,33 @@ impl Draw for Setting {
         if self.is_logarithmic() {
             title += &format!(" ({LOG_SCALE})");
         }
-        canvas.x_title(frame, &title)?;
+        canvas.draw_x_title(frame, &title)?;
 
         if y.is_logarithmic() {
-            let remark = Font::regular(SOFT).fit(LOG_SCALE, WIDTH);
-            canvas.write((0, LINE / 2), HPos::Left, &remark)?;
+            let scale_label = Font::regular(MUTED).fit(LOG_SCALE, WIDTH);
+            canvas.write((0, LINE_HEIGHT / 2), HPos::Left, &scale_label)?;
         }
         if let Some(limit) = &self.limit {
             canvas.horizontal_limit(&mut panel, limit)?;
         }
         self.draw_line(canvas, &mut panel, &dots)?;
-        let mut order = by_importance(&dots);
+        let mut order = by_priority(&dots);
         for dot in order.iter().rev() {
             self.draw_dot(canvas, &mut panel, dot)?;
         }
 
         // A search ends with a cluster of dots, which can take only one label.
-        let mut labeled: Vec<Frame> = Vec::new();
+        let mut labeled_areas: Vec<Rect> = Vec::new();
         order.retain(|dot| {
-            let area = Frame::around(dot.locate(canvas, &panel), 8 * PX);
-            let is_apart = !labeled.iter().any(|it| it.overlaps(area));
-            labeled.extend(is_apart.then_some(area));
-            is_apart
+            let area = Rect::around(dot.locate(canvas, &panel), 8 * PX);
+            let is_clear = !labeled_areas.iter().any(|other| other.overlaps(area));
+            labeled_areas.extend(is_clear.then_some(area));
+            is_clear
         });
 
         // The solution gets the best position, then the threshold, then the other values.
-        let chosen = order.iter().filter(|dot| dot.point.is_chosen).count();
-        for dot in &order[..chosen] {
+        let chosen_count = order.iter().filter(|dot| dot.point.is_chosen).count();
+        for dot in &order[..chosen_count] {
             label_dot(canvas, &panel, dot)?;
         }
         if let Some(limit) = &self.limit {
@@ -104,15 +106,15 @@ impl Draw for Setting {
             let label = Font::regular(INK).fit(&limit.label, frame.width() - 12 * PX);
             canvas.label_line((frame.left, level), (frame.right, level), &label)?;
         }
-        for dot in at_most(MAX_DOTS, &order[chosen..]) {
+        for dot in at_most(MAX_DOTS, &order[chosen_count..]) {
             label_dot(canvas, &panel, dot)?;
         }
         Ok(())
     }
 }
 
-impl Setting {
-    fn shown(&self) -> &[SettingPoint] {
+impl SettingChart {
+    fn visible_points(&self) -> &[SettingPoint] {
         at_most(MAX_POINTS, &self.points)
     }
 
@@ -127,12 +129,12 @@ impl Setting {
     }
 
     fn settings(&self) -> impl Iterator<Item = f64> {
-        self.shown().iter().map(|point| point.at)
+        self.visible_points().iter().map(|point| point.at)
     }
 
     fn metric_axis(&self) -> Axis {
         let mut values: Vec<f64> = self
-            .shown()
+            .visible_points()
             .iter()
             .filter_map(|point| point.value.number)
             .collect();
@@ -140,17 +142,17 @@ impl Setting {
             return Axis::for_values(self.quantity, &values, 5);
         };
 
-        let reach = REACH * limit.at;
-        let is_any_near = values.iter().any(|&value| value <= limit.at);
-        if !limit.is_minimum && limit.at > 0.0 && is_any_near {
-            values.retain(|&value| value <= 2.0 * reach);
+        let axis_max = HEADROOM * limit.at;
+        let any_within_limit = values.iter().any(|&value| value <= limit.at);
+        if !limit.is_minimum && limit.at > 0.0 && any_within_limit {
+            values.retain(|&value| value <= 2.0 * axis_max);
         }
 
-        let is_share = self.quantity == Quantity::Share;
-        values.push(if is_share {
-            reach.min(limit.at.max(1.0))
+        let is_fraction = self.quantity == AxisQuantity::Share;
+        values.push(if is_fraction {
+            axis_max.min(limit.at.max(1.0))
         } else {
-            reach
+            axis_max
         });
         Axis::for_values(self.quantity, &values, 5)
     }
@@ -159,19 +161,19 @@ impl Setting {
         let is_logarithmic = self.is_logarithmic();
 
         // Zero has no logarithm, so it stands one decade before the least value that has one.
-        let least = self
+        let min_positive = self
             .settings()
             .filter(|&at| at > 0.0)
             .fold(f64::MAX, f64::min);
         let position = |at: f64| {
             if is_logarithmic {
-                log10(at.max(least / 10.0))
+                log10(at.max(min_positive / 10.0))
             } else {
                 at
             }
         };
 
-        self.shown()
+        self.visible_points()
             .iter()
             .map(|point| Dot {
                 point,
@@ -187,13 +189,14 @@ impl Setting {
         canvas: &mut Canvas<B>,
         panel: &mut Panel<B>,
         dots: &[Dot],
-    ) -> Drawn<B> {
-        for stretch in dots.split(Dot::is_higher) {
-            let samples: Vec<Sample> = stretch.iter().filter_map(Dot::sample).collect();
-            let points: Vec<(f64, f64)> = samples.iter().map(|at| (at.x, at.y)).collect();
+    ) -> DrawResult<B> {
+        for segment in dots.split(Dot::is_off_scale) {
+            let samples: Vec<SeriesPoint> = segment.iter().filter_map(Dot::series_point).collect();
+            let points: Vec<(f64, f64)> =
+                samples.iter().map(|sample| (sample.x, sample.y)).collect();
             if points.len() > 1 {
-                panel.draw_series([band(&samples, self.tone.color())])?;
-                canvas.curve(panel, &points, stroke(self.tone.color(), 2.5))?;
+                panel.draw_series([confidence_band(&samples, self.tone.color())])?;
+                canvas.draw_curve(panel, &points, stroke(self.tone.color(), 2.5))?;
             }
         }
         Ok(())
@@ -204,7 +207,7 @@ impl Setting {
         canvas: &mut Canvas<B>,
         panel: &mut Panel<B>,
         dot: &Dot,
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         let at = dot.locate(canvas, panel);
         let tone = if dot.point.misses {
             Tone::Failed
@@ -212,7 +215,7 @@ impl Setting {
             self.tone
         };
 
-        if dot.is_higher() {
+        if dot.is_off_scale() {
             let (x, y) = at;
             let arrow = [
                 (x, y - 6 * PX),
@@ -223,29 +226,29 @@ impl Setting {
         } else if dot.point.is_chosen {
             let foot = (dot.x, panel.y_range().start);
             let top = (dot.x, dot.y.unwrap_or_default());
-            canvas.curve(panel, &[top, foot], stroke(INK, 1.0))?;
+            canvas.draw_curve(panel, &[top, foot], stroke(INK, 1.0))?;
             canvas.area.draw(&Circle::new(at, 6 * PX, INK.filled()))?;
-        } else if self.shown().len() <= MAX_DOTS {
+        } else if self.visible_points().len() <= MAX_DOTS {
             canvas
                 .area
                 .draw(&Circle::new(at, 4 * PX, tone.color().filled()))?;
         }
 
         let text = format!("{}: {}", dot.point.name, dot.point.value.with_interval());
-        canvas.layout.add_mark(Frame::around(at, 6 * PX));
-        canvas.tooltip(Frame::around(at, 12 * PX), text);
+        canvas.layout.add_mark(Rect::around(at, 6 * PX));
+        canvas.tooltip(Rect::around(at, 12 * PX), text);
         Ok(())
     }
 }
 
 impl Dot<'_> {
     /// Whether the value lies above the panel, or has no upper bound.
-    fn is_higher(&self) -> bool {
+    fn is_off_scale(&self) -> bool {
         self.y.is_none() || (self.point.value.is_at_least && self.point.value.bounds.is_none())
     }
 
-    fn sample(&self) -> Option<Sample> {
-        Some(Sample {
+    fn series_point(&self) -> Option<SeriesPoint> {
+        Some(SeriesPoint {
             x: self.x,
             y: self.y?,
             interval: self.point.value.bounds,
@@ -258,10 +261,10 @@ impl Dot<'_> {
 }
 
 /// The recommended value, what lies above the panel, both ends, and then the rest.
-fn by_importance<'a, 'p>(dots: &'a [Dot<'p>]) -> Vec<&'a Dot<'p>> {
+fn by_priority<'a, 'p>(dots: &'a [Dot<'p>]) -> Vec<&'a Dot<'p>> {
     let mut order: Vec<(usize, &Dot)> = dots.iter().enumerate().collect();
-    order.sort_by_key(|&(position, dot)| {
-        let is_end = position == 0 || position + 1 == dots.len();
+    order.sort_by_key(|&(index, dot)| {
+        let is_end = index == 0 || index + 1 == dots.len();
         (!dot.point.is_chosen, dot.y.is_some(), !is_end)
     });
     order.into_iter().map(|(_, dot)| dot).collect()
@@ -277,13 +280,17 @@ fn setting_axis(dots: &[Dot]) -> Axis {
         first.abs().max(1.0)
     };
 
-    let ticks = by_importance(dots)
+    let ticks = by_priority(dots)
         .into_iter()
         .map(|dot| Tick::new(dot.x, &dot.point.name));
     Axis::with_ticks(first - padding..last + padding, ticks.collect())
 }
 
-fn label_dot<B: DrawingBackend>(canvas: &mut Canvas<B>, panel: &Panel<B>, dot: &Dot) -> Drawn<B> {
+fn label_dot<B: DrawingBackend>(
+    canvas: &mut Canvas<B>,
+    panel: &Panel<B>,
+    dot: &Dot,
+) -> DrawResult<B> {
     let font = if dot.point.is_chosen {
         Font::bold(INK)
     } else if dot.point.misses {
@@ -304,6 +311,6 @@ fn label_dot<B: DrawingBackend>(canvas: &mut Canvas<B>, panel: &Panel<B>, dot: &
         value.text.clone()
     };
     let label = font.fit(&text, WIDTH / 2);
-    canvas.label(dot.locate(canvas, panel), &Spot::AROUND, &label)?;
+    canvas.label(dot.locate(canvas, panel), &LabelPosition::AROUND, &label)?;
     Ok(())
 }

@@ -16,7 +16,7 @@ pub(super) const WIDE: i32 = 860 * PX;
 pub(super) const PAPER: RGBColor = RGBColor(0xff, 0xff, 0xff);
 pub(super) const INK: RGBColor = RGBColor(0x1f, 0x23, 0x28);
 /// Axes and remarks.
-pub(super) const SOFT: RGBColor = RGBColor(0x59, 0x63, 0x6e);
+pub(super) const MUTED: RGBColor = RGBColor(0x59, 0x63, 0x6e);
 
 const NEUTRAL: RGBColor = RGBColor(0x66, 0x71, 0x7e);
 // Vermilion and blue are those of Okabe and Ito (2008), which color-blind readers can tell apart.
@@ -37,10 +37,10 @@ const VIOLET: RGBColor = RGBColor(0x82, 0x50, 0xdf);
 pub(super) const SERIES: [RGBColor; 6] = [NEW, INK, GREEN, GOLD, VIOLET, NEUTRAL];
 
 /// Each color, and the one that replaces it in dark mode.
-pub(super) const IN_THE_DARK: [(RGBColor, &str); 14] = [
+pub(super) const DARK_MODE_COLORS: [(RGBColor, &str); 14] = [
     (PAPER, "#15181c"),
     (INK, "#e8eaed"),
-    (SOFT, "#a3acb7"),
+    (MUTED, "#a3acb7"),
     (NEUTRAL, "#97a2af"),
     (OLD, "#f08a3c"),
     (OLD_INK, "#f6a869"),
@@ -71,7 +71,7 @@ pub enum Tone {
 
 impl Tone {
     /// The color of the bars and lines of a metric.
-    pub(crate) fn new(metric: MetricKey) -> Tone {
+    pub(crate) fn for_metric(metric: MetricKey) -> Tone {
         match metric {
             MetricKey::STALE_RATE
             | MetricKey {
@@ -79,7 +79,7 @@ impl Tone {
                 ..
             } => Tone::Old,
             MetricKey::UTILIZATION => Tone::Neutral,
-            _ if metric.harm().is_some() => Tone::Failed,
+            _ if metric.alert_level().is_some() => Tone::Failed,
             _ => Tone::Neutral,
         }
     }

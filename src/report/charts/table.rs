@@ -4,10 +4,10 @@ use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
 
-use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
-use super::layout::{Frame, Point};
-use super::style::{GREEN, INK, PX, SOFT, Tone};
-use super::typography::{Font, LINE, Label};
+use super::canvas::{Canvas, Draw, DrawResult, at_most, rows};
+use super::layout::{Point, Rect};
+use super::style::{GREEN, INK, MUTED, PX, Tone};
+use super::typography::{Font, LINE_HEIGHT, Label};
 
 const MAX_ROWS: usize = 30;
 const MAX_COLUMNS: usize = 20;
@@ -60,7 +60,7 @@ impl Draw for BarTable {
         self.wrap(width).iter().map(WrappedRow::height).sum::<i32>() + PX
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let column_width = self.column_width(canvas.width);
         let mut top = 0;
         for row in self.wrap(canvas.width) {
@@ -75,8 +75,8 @@ impl BarTable {
     /// Spreads the columns evenly over as few blocks as possible.
     fn columns_per_block(&self, width: i32) -> usize {
         let columns = self.headings.len().clamp(1, MAX_COLUMNS);
-        let fitting = ((width - NAME_WIDTH) / MIN_COLUMN_WIDTH) as usize;
-        columns.div_ceil(columns.div_ceil(fitting))
+        let max_per_block = ((width - NAME_WIDTH) / MIN_COLUMN_WIDTH) as usize;
+        columns.div_ceil(columns.div_ceil(max_per_block))
     }
 
     fn column_width(&self, width: i32) -> i32 {
@@ -85,7 +85,7 @@ impl BarTable {
 
     fn wrap(&self, width: i32) -> Vec<WrappedRow<'_>> {
         let per_block = self.columns_per_block(width);
-        let room = self.column_width(width) - GAP;
+        let text_width = self.column_width(width) - GAP;
 
         let mut wrapped = Vec::new();
         for (block, headings) in at_most(MAX_COLUMNS, &self.headings)
@@ -96,7 +96,7 @@ impl BarTable {
                 name: Vec::new(),
                 texts: headings
                     .iter()
-                    .map(|heading| Font::bold(INK).wrap(heading, room, 6))
+                    .map(|heading| Font::bold(INK).wrap(heading, text_width, 6))
                     .collect(),
                 cells: &[],
                 is_best: false,
@@ -113,7 +113,9 @@ impl BarTable {
                     name: font.wrap(&row.name, NAME_WIDTH - 2 * GAP, 4),
                     texts: cells
                         .iter()
-                        .map(|cell| Font::regular(cell.tone().ink()).wrap(&cell.text, room, 3))
+                        .map(|cell| {
+                            Font::regular(cell.tone().ink()).wrap(&cell.text, text_width, 3)
+                        })
                         .collect(),
                     cells,
                     is_best: row.is_best,
@@ -127,7 +129,8 @@ impl BarTable {
 impl WrappedRow<'_> {
     fn height(&self) -> i32 {
         let lines = self.texts.iter().map(Vec::len).max().unwrap_or(0);
-        rows(self.name.len(), LINE).max(rows(lines, LINE) + BAR_HEIGHT + GAP / 2) + GAP
+        rows(self.name.len(), LINE_HEIGHT).max(rows(lines, LINE_HEIGHT) + BAR_HEIGHT + GAP / 2)
+            + GAP
     }
 
     fn draw<B: DrawingBackend>(
@@ -135,13 +138,13 @@ impl WrappedRow<'_> {
         canvas: &mut Canvas<B>,
         top: i32,
         column_width: i32,
-    ) -> Drawn<B> {
-        let frame = Frame::between((0, top), (canvas.width, top + self.height()));
+    ) -> DrawResult<B> {
+        let frame = Rect::between((0, top), (canvas.width, top + self.height()));
         if self.is_best {
             canvas.fill(frame, GREEN.mix(0.1))?;
         }
         let is_header = self.cells.is_empty();
-        let rule = Frame {
+        let rule = Rect {
             top: frame.bottom - PX,
             ..frame
         };
@@ -150,11 +153,11 @@ impl WrappedRow<'_> {
             if is_header {
                 INK.mix(1.0)
             } else {
-                SOFT.mix(0.2)
+                MUTED.mix(0.2)
             },
         )?;
 
-        let name_top = top + (frame.height() - rows(self.name.len(), LINE)) / 2;
+        let name_top = top + (frame.height() - rows(self.name.len(), LINE_HEIGHT)) / 2;
         canvas.write_lines((GAP / 2, name_top), HPos::Left, &self.name)?;
 
         let text_top = top + if is_header { GAP * 3 / 2 } else { GAP / 2 };
@@ -187,17 +190,17 @@ impl BarCell {
         canvas: &Canvas<B>,
         (left, top): Point,
         width: i32,
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         let Some(gauge) = self.gauge else {
             return Ok(());
         };
         let x = |fraction: f64| left + (fraction.clamp(0.0, 1.0) * f64::from(width)) as i32;
 
-        let bar = Frame::between((left, top), (x(gauge.value), top + BAR_HEIGHT));
+        let bar = Rect::between((left, top), (x(gauge.value), top + BAR_HEIGHT));
         canvas.fill(bar, self.tone().color().mix(0.65))?;
         if let Some(tick) = gauge.threshold.map(x) {
             canvas.fill(
-                Frame::between((tick - PX, top - 3 * PX), (tick + PX, bar.bottom + 3 * PX)),
+                Rect::between((tick - PX, top - 3 * PX), (tick + PX, bar.bottom + 3 * PX)),
                 INK,
             )?;
         }

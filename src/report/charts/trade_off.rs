@@ -6,15 +6,15 @@ use serde::{Deserialize, Serialize};
 
 use super::axis::Axis;
 use super::callouts::{Callout, Callouts};
-use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, rows};
-use super::layout::{Frame, Point};
-use super::style::{INK, PAPER, PX, SERIES, SOFT, WIDTH};
-use super::typography::{Font, LINE, Label};
-use super::values::{Limit, Quantity, Value};
+use super::canvas::{Canvas, Draw, DrawResult, Panel, TICK_ROW, TITLE_ROW, at_most, rows};
+use super::layout::{Point, Rect};
+use super::style::{INK, MUTED, PAPER, PX, SERIES, WIDTH};
+use super::typography::{Font, LINE_HEIGHT, Label};
+use super::values::{AxisQuantity, LabeledValue, Limit};
 
 const MAX_DOTS: usize = 100;
 /// Further dots have their names only in tooltips.
-const MAX_NAMES: usize = 30;
+const MAX_LABELS: usize = 30;
 const TOP: i32 = 40 * PX;
 const RADIUS: i32 = 5 * PX;
 
@@ -31,7 +31,7 @@ pub struct TradeOff {
 pub(crate) struct Dimension {
     /// Such as `Stale reads`.
     pub(crate) name: String,
-    pub(crate) quantity: Quantity,
+    pub(crate) quantity: AxisQuantity,
     pub(crate) limit: Option<Limit>,
 }
 
@@ -39,8 +39,8 @@ pub(crate) struct Dimension {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct NamedDot {
     pub(crate) name: String,
-    pub(crate) x: Value,
-    pub(crate) y: Value,
+    pub(crate) x: LabeledValue,
+    pub(crate) y: LabeledValue,
     pub(crate) is_chosen: bool,
 }
 
@@ -49,50 +49,50 @@ impl Draw for TradeOff {
         self.bottom() + TICK_ROW + TITLE_ROW
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let cases = at_most(MAX_DOTS, &self.cases);
         let x = self
             .x
             .axis(cases.iter().map(|case| &case.x))
-            .with_lead(0.03);
+            .with_start_padding(0.03);
         let y = self.vertical_axis(cases);
         let frame = canvas.frame_for(TOP..self.bottom(), &x, &y);
         let mut panel = canvas.panel(frame, &x, &y)?;
 
-        let y_title = Font::regular(SOFT).fit(&y.title(&self.y.name), WIDTH * 13 / 20);
-        canvas.write((0, LINE / 2), HPos::Left, &y_title)?;
-        canvas.x_title(frame, &x.title(&self.x.name))?;
+        let y_title = Font::regular(MUTED).fit(&y.title(&self.y.name), WIDTH * 13 / 20);
+        canvas.write((0, LINE_HEIGHT / 2), HPos::Left, &y_title)?;
+        canvas.draw_x_title(frame, &x.title(&self.x.name))?;
         self.draw_limits(canvas, &mut panel)?;
 
         let mut callouts = Callouts {
-            all: Vec::new(),
-            bounds: Frame {
-                top: LINE + PX,
+            items: Vec::new(),
+            bounds: Rect {
+                top: LINE_HEIGHT + PX,
                 right: WIDTH,
                 ..frame
             },
-            avoided: Vec::new(),
+            soft_obstacles: Vec::new(),
             background: PAPER,
         };
-        for (position, case) in cases.iter().enumerate() {
+        for (index, case) in cases.iter().enumerate() {
             let values = (
                 case.x.number.unwrap_or(x.high()),
                 case.y.number.unwrap_or(y.high()),
             );
             let dot = canvas.locate(&panel, values);
             case.draw(canvas, dot)?;
-            canvas.tooltip(Frame::around(dot, 8 * PX), self.tooltip(case));
-            callouts.all.push(Callout {
+            canvas.tooltip(Rect::around(dot, 8 * PX), self.tooltip(case));
+            callouts.items.push(Callout {
                 marker: dot,
                 radius: RADIUS + PX,
-                lines: Vec::from_iter((position < MAX_NAMES).then(|| case.label())),
+                lines: Vec::from_iter((index < MAX_LABELS).then(|| case.label())),
             });
         }
 
         let unlabeled = cases.len() - callouts.draw(canvas)?;
         if unlabeled > 0 {
-            let count = Font::regular(SOFT).fit(&format!("{unlabeled} unlabeled"), WIDTH * 3 / 10);
-            canvas.write((WIDTH, LINE / 2), HPos::Right, &count)?;
+            let count = Font::regular(MUTED).fit(&format!("{unlabeled} unlabeled"), WIDTH * 3 / 10);
+            canvas.write((WIDTH, LINE_HEIGHT / 2), HPos::Right, &count)?;
         }
         self.label_limits(canvas, &panel, frame)
     }
@@ -106,7 +106,7 @@ impl TradeOff {
         /// Closer dots, in percent of an axis, count as one position.
         const MIN_GAP: i32 = 5;
 
-        let spreads_out = |dimension: &Dimension, value: fn(&NamedDot) -> &Value| {
+        let spreads_out = |dimension: &Dimension, value: fn(&NamedDot) -> &LabeledValue| {
             let axis = dimension.axis(self.cases.iter().map(value));
             let numbers = self
                 .cases
@@ -115,7 +115,7 @@ impl TradeOff {
             let mut positions: Vec<i32> =
                 numbers.map(|number| axis.map(&number, (0, 100))).collect();
             positions.sort_unstable();
-            positions.dedup_by(|next, kept| *next - *kept < MIN_GAP);
+            positions.dedup_by(|next, previous| *next - *previous < MIN_GAP);
             positions.len() >= MIN_POSITIONS
         };
         spreads_out(&self.x, |case| &case.x) && spreads_out(&self.y, |case| &case.y)
@@ -133,7 +133,7 @@ impl TradeOff {
         let near_zero = numbers.filter(|&number| number < axis.high() / 20.0);
 
         if near_zero.count() > 2 {
-            axis.with_lead(0.07)
+            axis.with_start_padding(0.07)
         } else {
             axis
         }
@@ -155,14 +155,14 @@ impl TradeOff {
         &self,
         canvas: &mut Canvas<B>,
         panel: &mut Panel<B>,
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         let x = panel.x_range();
         let y = panel.y_range();
         if let Some(limit) = &self.x.limit {
-            canvas.dashes(panel, [(limit.at, y.start), (limit.at, y.end)])?;
+            canvas.draw_dashed_line(panel, [(limit.at, y.start), (limit.at, y.end)])?;
         }
         if let Some(limit) = &self.y.limit {
-            canvas.dashes(panel, [(x.start, limit.at), (x.end, limit.at)])?;
+            canvas.draw_dashed_line(panel, [(x.start, limit.at), (x.end, limit.at)])?;
         }
         Ok(())
     }
@@ -171,8 +171,8 @@ impl TradeOff {
         &self,
         canvas: &mut Canvas<B>,
         panel: &Panel<B>,
-        frame: Frame,
-    ) -> Drawn<B> {
+        frame: Rect,
+    ) -> DrawResult<B> {
         let font = Font::regular(INK);
         if let Some(limit) = &self.x.limit {
             let (x, _) = canvas.locate(panel, (limit.at, 0.0));
@@ -189,7 +189,7 @@ impl TradeOff {
 }
 
 impl Dimension {
-    fn axis<'a>(&self, values: impl Iterator<Item = &'a Value>) -> Axis {
+    fn axis<'a>(&self, values: impl Iterator<Item = &'a LabeledValue>) -> Axis {
         let mut numbers: Vec<f64> = values.filter_map(|value| value.number).collect();
         numbers.extend(self.limit.as_ref().map(|limit| limit.at));
 
@@ -216,8 +216,8 @@ impl NamedDot {
         font.fit(&self.name, WIDTH * 3 / 5)
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>, at: Point) -> Drawn<B> {
-        canvas.layout.add_mark(Frame::around(at, RADIUS));
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>, at: Point) -> DrawResult<B> {
+        canvas.layout.add_mark(Rect::around(at, RADIUS));
         canvas
             .area
             .draw(&Circle::new(at, RADIUS + PX, PAPER.filled()))?;

@@ -9,9 +9,9 @@ use textwrap::wrap_algorithms::wrap_first_fit;
 use super::style::PX;
 
 /// These fonts have the same widths, and nearly every system has one of them.
-pub(super) const FAMILY: &str = "Arial,Helvetica,Liberation Sans,Arimo,Roboto,sans-serif";
+pub(super) const FONT_FAMILY: &str = "Arial,Helvetica,Liberation Sans,Arimo,Roboto,sans-serif";
 /// The height that a line of text takes.
-pub(super) const LINE: i32 = 18 * PX;
+pub(super) const LINE_HEIGHT: i32 = 18 * PX;
 
 const SIZE: i32 = 15 * PX;
 const TITLE_SIZE: i32 = 18 * PX;
@@ -66,38 +66,38 @@ impl Font {
             FontStyle::Normal
         };
         let size = f64::from(self.size) * BACKEND_DIVISOR;
-        let font = FontDesc::new(FAMILY.into(), size, weight);
+        let font = FontDesc::new(FONT_FAMILY.into(), size, weight);
         font.color(&self.color).pos(Pos::new(align, VPos::Center))
     }
 
     /// The text, or as much of its start as fits into `room`, with an ellipsis.
-    pub(super) fn fit(self, text: &str, room: i32) -> Label {
-        let mut kept = String::new();
+    pub(super) fn fit(self, text: &str, max_width: i32) -> Label {
+        let mut output = String::new();
         let mut width = 0;
         for character in text.chars().filter(|&character| is_printable(character)) {
-            kept.push(character);
+            output.push(character);
             width += self.advance(character);
-            if width <= room {
+            if width <= max_width {
                 continue;
             }
 
-            while width + self.advance(ELLIPSIS) > room
-                && let Some(last) = kept.pop()
+            while width + self.advance(ELLIPSIS) > max_width
+                && let Some(last) = output.pop()
             {
                 width -= self.advance(last);
             }
-            kept.push(ELLIPSIS);
+            output.push(ELLIPSIS);
             break;
         }
 
         Label {
-            text: kept,
+            text: output,
             font: self,
         }
     }
 
     /// The text in at most `max_lines` lines that fit into `room`.
-    pub(super) fn wrap(self, text: &str, room: i32, max_lines: usize) -> Vec<Label> {
+    pub(super) fn wrap(self, text: &str, max_width: i32, max_lines: usize) -> Vec<Label> {
         // textwrap assumes that a space is one unit wide, so count it as part of each word instead.
         let space = self.advance(' ');
         let words: Vec<Word> = text
@@ -109,7 +109,7 @@ impl Font {
             })
             .collect();
 
-        let mut lines: Vec<String> = wrap_first_fit(&words, &[f64::from(room + space)])
+        let mut lines: Vec<String> = wrap_first_fit(&words, &[f64::from(max_width + space)])
             .into_iter()
             .filter(|line| !line.is_empty())
             .map(|line| line.iter().map(|word| word.word).join(" "))
@@ -118,7 +118,7 @@ impl Font {
             let overflow = lines.split_off(max_lines - 1).join(" ");
             lines.push(overflow);
         }
-        lines.iter().map(|line| self.fit(line, room)).collect()
+        lines.iter().map(|line| self.fit(line, max_width)).collect()
     }
 
     /// A little more than the width of a character in Arial. plotters' own estimate counts bytes,
@@ -153,7 +153,7 @@ impl Label {
 
 /// plotters escapes markup, but passes on characters that XML forbids or that reverse the text.
 pub(super) fn is_printable(character: char) -> bool {
-    let reverses = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let is_bidi_control = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     let is_forbidden = character.is_control() || matches!(character, '\u{fffe}' | '\u{ffff}');
-    !reverses && !is_forbidden
+    !is_bidi_control && !is_forbidden
 }

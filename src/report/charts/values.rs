@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use edgelag_model::case::Unit;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 
 /// What the numbers of an axis mean.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Quantity {
+pub(crate) enum AxisQuantity {
     /// From 0 to 1, shown in percent.
     Share,
     Seconds,
@@ -18,7 +18,7 @@ pub(crate) enum Quantity {
 
 /// A value that stands at its mark, in the words of the summary.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
-pub struct Value {
+pub struct LabeledValue {
     /// `None` if it is infinite.
     pub number: Option<f64>,
     /// Whether the true value may be any greater.
@@ -46,35 +46,35 @@ pub(crate) struct Limit {
 
 /// A point of a curve, with the 95% interval of its height.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Sample {
+pub(crate) struct SeriesPoint {
     pub(crate) x: f64,
     pub(crate) y: f64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) interval: Option<(f64, f64)>,
 }
 
-impl Quantity {
-    pub(crate) fn new(unit: Unit) -> Quantity {
+impl AxisQuantity {
+    pub(crate) fn new(unit: Unit) -> AxisQuantity {
         match unit {
-            Unit::Share => Quantity::Share,
-            Unit::Seconds => Quantity::Seconds,
-            _ => Quantity::Number,
+            Unit::Fraction => AxisQuantity::Share,
+            Unit::Seconds => AxisQuantity::Seconds,
+            _ => AxisQuantity::Number,
         }
     }
 }
 
-impl Sample {
+impl SeriesPoint {
     /// An estimate at `x`, with the digits that a chart can show.
-    pub(crate) fn new(x: f64, estimate: &Estimate) -> Sample {
-        Sample {
+    pub(crate) fn new(x: f64, estimate: &IntervalEstimate) -> SeriesPoint {
+        SeriesPoint {
             x,
-            y: for_drawing(estimate.value),
+            y: round_for_chart(estimate.value),
             interval: bounds(estimate),
         }
     }
 }
 
-impl Value {
+impl LabeledValue {
     /// The text for a tooltip.
     pub(crate) fn with_interval(&self) -> String {
         if self.interval.is_empty() {
@@ -85,14 +85,14 @@ impl Value {
 }
 
 /// The interval of an estimate, unless it is open.
-pub(crate) fn bounds(estimate: &Estimate) -> Option<(f64, f64)> {
+pub(crate) fn bounds(estimate: &IntervalEstimate) -> Option<(f64, f64)> {
     let (low, high) = estimate.interval?;
     high.is_finite()
-        .then(|| (for_drawing(low), for_drawing(high)))
+        .then(|| (round_for_chart(low), round_for_chart(high)))
 }
 
 /// A finite number with the four digits that a chart can show. More would only fill `run.json`.
-pub fn for_drawing(number: f64) -> f64 {
+pub fn round_for_chart(number: f64) -> f64 {
     if !number.is_finite() {
         return 0.0;
     }

@@ -31,11 +31,11 @@ pub struct Column {
     /// Its name in the header.
     pub name: &'static str,
     /// What its cells hold: a sentence without the final period.
-    pub meaning: &'static str,
+    pub description: &'static str,
 }
 
-const fn column(name: &'static str, meaning: &'static str) -> [Column; 1] {
-    [Column { name, meaning }]
+const fn column(name: &'static str, description: &'static str) -> [Column; 1] {
+    [Column { name, description }]
 }
 
 /// Stands for one column for each key that a sweep varies.
@@ -71,7 +71,7 @@ const STAT: Columns = &column(
 );
 const VALUE: Columns = &column("value", "Estimate over all trials");
 const TRIAL: Columns = &column("trial", "Trial number, starting at 0");
-const OF_TRIAL: Columns = &column("value", "Value in this trial");
+const TRIAL_VALUE: Columns = &column("value", "Value in this trial");
 const UNIT: Columns = &column(
     "unit",
     "Unit of the value: `1`, `s`, `1/s`, `B`, `B/s` or `USD`",
@@ -90,7 +90,7 @@ const N: Columns = &column(
     "Number of operations, writes or other items behind the estimate; in a sampled run, those that \
      the sample represents",
 );
-const KIND_OF_FAULT: Columns = &column("kind", "Fault kind, such as `site-down`");
+const FAULT_KIND: Columns = &column("kind", "Fault kind, such as `site-down`");
 const SCOPE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0]];
 const SCOPE_WITH_LOCATION: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCATION[0]];
 const METRIC_WITH_VALUE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
@@ -119,7 +119,7 @@ pub static TABLES: &[TableFile] = &[
             METRIC,
             STAT,
             TRIAL,
-            OF_TRIAL,
+            TRIAL_VALUE,
             UNIT,
             N,
             PHASE,
@@ -215,7 +215,7 @@ pub static TABLES: &[TableFile] = &[
             SCOPE,
             &column("trial", "Trial number, starting at 0; `*` for all trials"),
             &column("location", "Location"),
-            KIND_OF_FAULT,
+            FAULT_KIND,
             &column("from_s", "Start, in seconds since the start of the trial"),
             &column("to_s", "End"),
         ],

@@ -32,7 +32,7 @@ impl CsvTable {
     }
 
     /// Appends a line, which must have a cell for each column.
-    pub(super) fn add(&mut self, cells: impl IntoIterator<Item = String>) {
+    pub(super) fn push_row(&mut self, cells: impl IntoIterator<Item = String>) {
         self.writer.write_record(cells).expect(CANNOT_FAIL);
         self.has_rows = true;
     }
@@ -50,11 +50,11 @@ impl CsvTable {
 /// Writes a whole table at once.
 pub fn csv(
     name: &str,
-    lines: impl IntoIterator<Item = impl IntoIterator<Item = String>>,
+    rows: impl IntoIterator<Item = impl IntoIterator<Item = String>>,
 ) -> ResultFile {
     let mut table = CsvTable::new(name);
-    for line in lines {
-        table.add(line);
+    for row in rows {
+        table.push_row(row);
     }
     table.finish()
 }

@@ -3,7 +3,7 @@
 use edgelag_experiment::{Curves, TimelinePoint};
 
 use super::csv_table::CsvTable;
-use super::line::Line;
+use super::line::CsvRow;
 use crate::contents::Report;
 use crate::text::format::{NumberFormat, csv_instant, csv_number, csv_number_short};
 
@@ -12,11 +12,11 @@ pub(super) fn latency(report: &Report) -> CsvTable {
     for curves in all_curves(report) {
         for (op, points) in &curves.latency {
             for point in points {
-                let line = key_of(report, curves)
+                let line = key_columns(report, curves)
                     .plain(op.name())
                     .number(point.at)
-                    .estimate(&point.estimate, format_of(curves));
-                table.add(line);
+                    .estimate(&point.estimate, number_format(curves));
+                table.push_row(line);
             }
         }
     }
@@ -26,13 +26,16 @@ pub(super) fn latency(report: &Report) -> CsvTable {
 pub(super) fn staleness(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("staleness.csv");
     for curves in all_curves(report) {
-        for (measure, points) in [("stale_by_s", &curves.overdue), ("behind", &curves.behind)] {
+        for (measure, points) in [
+            ("stale_by_s", &curves.stale_by),
+            ("behind", &curves.versions_behind),
+        ] {
             for point in points {
-                let line = key_of(report, curves)
+                let line = key_columns(report, curves)
                     .plain(measure)
                     .plain(csv_instant(point.at))
-                    .estimate(&point.estimate, format_of(curves));
-                table.add(line);
+                    .estimate(&point.estimate, number_format(curves));
+                table.push_row(line);
             }
         }
     }
@@ -43,21 +46,21 @@ pub(super) fn visibility(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("visibility.csv");
     for curves in all_curves(report) {
         for point in &curves.propagation {
-            let line = key_of(report, curves)
+            let line = key_columns(report, curves)
                 .plain("locations")
                 .plain("*")
                 .plain(csv_instant(point.at))
-                .estimate(&point.estimate, format_of(curves));
-            table.add(line);
+                .estimate(&point.estimate, number_format(curves));
+            table.push_row(line);
         }
 
         for point in &curves.visibility {
-            let line = key_of(report, curves)
+            let line = key_columns(report, curves)
                 .plain(point.source)
                 .plain(point.from)
                 .plain(csv_instant(point.at))
-                .estimate(&point.fresh, format_of(curves));
-            table.add(line);
+                .estimate(&point.fresh, number_format(curves));
+            table.push_row(line);
         }
     }
     table
@@ -78,13 +81,13 @@ pub(super) fn causes(report: &Report) -> CsvTable {
         .chain(by_phase)
         {
             for point in points {
-                let line = key_of(report, curves)
+                let line = key_columns(report, curves)
                     .plain(point.cause.name())
                     .plain(point.count)
-                    .optional_number(point.of_stale.map(|share| share.value))
-                    .estimate(&point.of_reads, format_of(curves))
+                    .optional_number(point.stale_read_fraction.map(|fraction| fraction.value))
+                    .estimate(&point.read_fraction, number_format(curves))
                     .name(&scope.phase_or_star());
-                table.add(line);
+                table.push_row(line);
             }
         }
     }
@@ -96,26 +99,26 @@ pub(super) fn timeline(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("timeline.csv");
     for curves in all_curves(report) {
         for point in &curves.timeline {
-            table.add(timeline_line(
-                key_of(report, curves),
+            table.push_row(timeline_line(
+                key_columns(report, curves),
                 point,
-                format_of(curves),
+                number_format(curves),
             ));
         }
     }
 
     for case in report.summary.cases() {
         for servers in &case.server_timelines {
-            let key = Line::for_case(report.scenario, &case.label).scope(&servers.scope);
+            let key = CsvRow::for_case(report.scenario, &case.label).scope(&servers.scope);
             for point in &servers.points {
-                table.add(timeline_line(key.clone(), point, csv_number_short));
+                table.push_row(timeline_line(key.clone(), point, csv_number_short));
             }
         }
     }
     table
 }
 
-fn timeline_line(key: Line, point: &TimelinePoint, format: NumberFormat) -> Line {
+fn timeline_line(key: CsvRow, point: &TimelinePoint, format: NumberFormat) -> CsvRow {
     key.number(point.from)
         .number(point.to)
         .plain(point.metric.name())
@@ -131,12 +134,12 @@ fn all_curves<'a>(report: &'a Report) -> impl Iterator<Item = &'a Curves> {
 }
 
 /// The columns that say whose curves these are.
-fn key_of(report: &Report, curves: &Curves) -> Line {
-    Line::for_case(report.scenario, &curves.case).scope(&curves.scope())
+fn key_columns(report: &Report, curves: &Curves) -> CsvRow {
+    CsvRow::for_case(report.scenario, &curves.case).scope(&curves.scope())
 }
 
 /// The curves of single locations are many and less precise, so they get fewer digits.
-fn format_of(curves: &Curves) -> NumberFormat {
+fn number_format(curves: &Curves) -> NumberFormat {
     match curves.location {
         Some(_) => csv_number_short,
         None => csv_number,

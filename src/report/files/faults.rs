@@ -1,9 +1,9 @@
 //! The table of when and where faults occur.
 
-use edgelag_experiment::Faults;
+use edgelag_experiment::NamespaceFaults;
 
 use super::csv_table::CsvTable;
-use super::line::Line;
+use super::line::CsvRow;
 use crate::contents::Report;
 
 pub(super) fn intervals(report: &Report) -> CsvTable {
@@ -14,19 +14,19 @@ pub(super) fn intervals(report: &Report) -> CsvTable {
                 Some(number) => number.to_string(),
                 None => "*".to_owned(),
             };
-            let line = key_of(report, faults)
+            let line = key_columns(report, faults)
                 .plain(trial)
                 .name(&interval.location)
                 .plain(interval.kind)
                 .number(interval.from)
                 .number(interval.to);
-            table.add(line);
+            table.push_row(line);
         }
     }
     table
 }
 
 /// The columns that say whose faults these are.
-fn key_of(report: &Report, faults: &Faults) -> Line {
-    Line::for_case(report.scenario, &faults.case).name(&faults.namespace)
+fn key_columns(report: &Report, faults: &NamespaceFaults) -> CsvRow {
+    CsvRow::for_case(report.scenario, &faults.case).name(&faults.namespace)
 }

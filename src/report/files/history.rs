@@ -10,7 +10,7 @@ use edgelag_sim::oracle::{Guarantee, ViolatedGuarantees};
 use edgelag_sim::{History, Record, Status};
 
 use super::columns::header;
-use super::line::Line;
+use super::line::CsvRow;
 
 /// The meaning of `end_ns` for writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -56,10 +56,10 @@ pub fn write_history(
 
     let mut writer = csv::Writer::from_writer(out);
     writer.write_record(names).map_err(io_error)?;
-    for (position, record) in history.records.iter().enumerate() {
-        let mut line = observed(case, record, write_end);
+    for (index, record) in history.records.iter().enumerate() {
+        let mut line = observed_columns(case, record, write_end);
         if let Some(violations) = &violations {
-            line = with_verdicts(line, record, violations[position]);
+            line = with_check_results(line, record, violations[index]);
         }
         writer.write_record(line).map_err(io_error)?;
     }
@@ -74,13 +74,13 @@ fn io_error(error: csv::Error) -> Error {
     }
 }
 
-fn observed(case: &Case, record: &Record, write_end: WriteEnd) -> Line {
-    let mut ended = record.ended();
+fn observed_columns(case: &Case, record: &Record, write_end: WriteEnd) -> CsvRow {
+    let mut ended_at = record.ended_at();
     let mut status = record.status();
     if write_end == WriteEnd::Commit
-        && let Some(committed) = record.committed()
+        && let Some(committed_at) = record.committed_at()
     {
-        ended = committed;
+        ended_at = committed_at;
         status = Status::Done;
     }
 
@@ -90,23 +90,23 @@ fn observed(case: &Case, record: &Record, write_end: WriteEnd) -> Line {
     let has_version = status == Status::Done || version > 0;
     let has_end = status != Status::Unknown;
 
-    Line::default()
+    CsvRow::default()
         .name(&client_name(case, record))
         .plain(record.kind.name())
         .name(&key_name(case, record))
         .optional(has_value.then_some(version))
-        .plain(record.begun.signed_nanos())
-        .optional(has_end.then_some(ended.signed_nanos()))
+        .plain(record.started_at.signed_nanos())
+        .optional(has_end.then_some(ended_at.signed_nanos()))
         .plain(status_name(status))
         .optional(has_version.then_some(version))
 }
 
 /// Returns `POPULATION/LOCATION/USER`, with `.STEP` for a session that starts later in a flow.
 fn client_name(case: &Case, record: &Record) -> String {
-    let population = &case.populations[record.client.population];
+    let client_group = &case.client_groups[record.client.client_group];
     let home = &case.locations[record.client.home].name;
-    let user = format!("{}/{home}/{}", population.name, record.client.number);
-    match population.step {
+    let user = format!("{}/{home}/{}", client_group.name, record.client.number);
+    match client_group.step {
         Some(step) if step.index > 0 => format!("{user}.{}", step.index + 1),
         _ => user,
     }
@@ -128,17 +128,18 @@ fn status_name(status: Status) -> &'static str {
     }
 }
 
-fn with_verdicts(line: Line, record: &Record, violated: ViolatedGuarantees) -> Line {
-    let line = if record.writes() {
+fn with_check_results(line: CsvRow, record: &Record, violations: ViolatedGuarantees) -> CsvRow {
+    let line = if record.is_write() {
         line.plain("").plain("")
     } else {
-        let overdue = record.overdue().unwrap_or_default();
-        line.plain(record.behind()).plain(overdue.as_nanos())
+        let stale_by = record.stale_by().unwrap_or_default();
+        line.plain(record.versions_behind())
+            .plain(stale_by.as_nanos())
     };
 
     let names = Guarantee::ALL
         .into_iter()
-        .filter(|&guarantee| violated.contains(guarantee))
+        .filter(|&guarantee| violations.contains(guarantee))
         .map(Guarantee::name)
         .join(" ");
     line.plain(names)

@@ -36,7 +36,7 @@ pub enum InputContent {
 }
 
 /// The maximum size of a file whose text is stored, in bytes.
-const MAX_TEXT: u64 = 64 << 10;
+const MAX_INLINE_BYTES: u64 = 64 << 10;
 
 impl InputContent {
     /// Describes the file at `path`.
@@ -44,7 +44,7 @@ impl InputContent {
     /// # Errors
     /// The file cannot be read.
     pub fn new(path: &str, file: &SourceFile) -> io::Result<InputContent> {
-        if let Some(bytes) = file.read_up_to(MAX_TEXT)?
+        if let Some(bytes) = file.read_up_to(MAX_INLINE_BYTES)?
             && let Ok(text) = String::from_utf8(bytes)
         {
             return Ok(InputContent::Text(text));
@@ -56,7 +56,7 @@ impl InputContent {
         };
         Ok(InputContent::File {
             path: path.to_owned(),
-            sha256: hexadecimal(sha256),
+            sha256: to_hex(sha256),
         })
     }
 
@@ -67,11 +67,11 @@ impl InputContent {
     pub fn matches(&self, file: &SourceFile) -> io::Result<bool> {
         match self {
             InputContent::Text(_) => Ok(true),
-            InputContent::File { sha256, .. } => Ok(hexadecimal(file.sha256()?) == *sha256),
+            InputContent::File { sha256, .. } => Ok(to_hex(file.sha256()?) == *sha256),
         }
     }
 }
 
-pub(crate) fn hexadecimal(hash: [u8; 32]) -> String {
+pub(crate) fn to_hex(hash: [u8; 32]) -> String {
     hash.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -1,16 +1,16 @@
 //! Which tables a report has, and those that list the rows of its summary.
 
 use edgelag_base::parallel;
-use edgelag_experiment::Row;
+use edgelag_experiment::SummaryRow;
 
 use super::csv_table::CsvTable;
-use super::line::Line;
+use super::line::CsvRow;
 use super::{curves, faults, sweep, thresholds};
 use crate::contents::{Report, ResultFile};
 use crate::text::format::csv_number;
 
 /// In the order in which they are listed.
-const WRITERS: [fn(&Report) -> CsvTable; 10] = [
+const TABLE_BUILDERS: [fn(&Report) -> CsvTable; 10] = [
     summary,
     thresholds::table,
     comparison,
@@ -25,7 +25,7 @@ const WRITERS: [fn(&Report) -> CsvTable; 10] = [
 
 /// The tables that have rows.
 pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
-    let tables = parallel::map(&WRITERS, |write| write(report));
+    let tables = parallel::map(&TABLE_BUILDERS, |build| build(report));
     tables
         .into_iter()
         .filter(CsvTable::has_rows)
@@ -34,14 +34,14 @@ pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
 }
 
 fn summary(report: &Report) -> CsvTable {
-    let swept = sweep::cells_by_case(report);
+    let sweep_cells = sweep::cells_by_case(report);
 
     let mut table = CsvTable::with_axes("summary.csv", report.axes);
     for row in report.summary.reported_rows() {
-        let line = key_of(report, row)
+        let line = key_columns(report, row)
             .estimate_with_unit(&row.estimate, row.unit(), csv_number)
             .name(&row.scope().phase_or_star());
-        table.add(line.into_iter().chain(swept[&*row.case].clone()));
+        table.push_row(line.into_iter().chain(sweep_cells[&*row.case].clone()));
     }
     table
 }
@@ -50,13 +50,13 @@ fn trials(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("trials.csv");
     for trial in report.summary.cases().iter().flat_map(|case| &case.trials) {
         for row in &trial.rows {
-            let line = key_of(report, row)
+            let line = key_columns(report, row)
                 .plain(trial.number)
                 .number(row.estimate.value)
                 .plain(row.unit())
                 .plain(row.estimate.n)
                 .name(&row.scope().phase_or_star());
-            table.add(line);
+            table.push_row(line);
         }
     }
     table
@@ -64,10 +64,14 @@ fn trials(report: &Report) -> CsvTable {
 
 fn comparison(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("comparison.csv");
-    for pair in report.comparison.iter().flat_map(|all| &all.rows) {
-        let line = Line::default()
+    for pair in report
+        .comparison
+        .iter()
+        .flat_map(|comparison| &comparison.rows)
+    {
+        let line = CsvRow::default()
             .scope(pair.a.scope())
-            .measure(pair.a.measure())
+            .metric_key(pair.a.metric_key())
             .plain(pair.a.unit())
             .name(&pair.a.case)
             .name(&pair.b.case)
@@ -77,14 +81,14 @@ fn comparison(report: &Report) -> CsvTable {
             .interval(pair.difference.interval, csv_number)
             .plain(pair.verdict.name())
             .name(&pair.a.scope().phase_or_star());
-        table.add(line);
+        table.push_row(line);
     }
     table
 }
 
 /// The columns that say what a row estimates.
-fn key_of(report: &Report, row: &Row) -> Line {
-    Line::for_case(report.scenario, &row.case)
+fn key_columns(report: &Report, row: &SummaryRow) -> CsvRow {
+    CsvRow::for_case(report.scenario, &row.case)
         .scope(row.scope())
-        .measure(row.measure())
+        .metric_key(row.metric_key())
 }

@@ -4,7 +4,7 @@ use edgelag_experiment::{Assessment, Check, MetricValue};
 use edgelag_model::case::{MetricSelector, Objective};
 
 use super::csv_table::CsvTable;
-use super::line::Line;
+use super::line::CsvRow;
 use crate::contents::Report;
 use crate::text::format::csv_number;
 
@@ -12,7 +12,7 @@ use crate::text::format::csv_number;
 struct ThresholdRow<'r> {
     text: &'r str,
     kind: &'static str,
-    selection: &'r MetricSelector,
+    selector: &'r MetricSelector,
     value: Option<&'r MetricValue>,
     check: Option<&'r Check>,
     status: &'static str,
@@ -23,11 +23,13 @@ pub(super) fn table(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("thresholds.csv");
     for assessment in &report.assessments {
         for check in &assessment.checks {
-            table.add(ThresholdRow::for_check(assessment, check).to_line(report, assessment));
+            table.push_row(
+                ThresholdRow::for_check(assessment, check).to_csv_row(report, assessment),
+            );
         }
         if let Some(objective) = &assessment.objective_definition {
             let row = ThresholdRow::for_objective(assessment, objective);
-            table.add(row.to_line(report, assessment));
+            table.push_row(row.to_csv_row(report, assessment));
         }
     }
     table
@@ -39,11 +41,11 @@ impl<'r> ThresholdRow<'r> {
         ThresholdRow {
             text: &threshold.text,
             kind: "require",
-            selection: &threshold.selection,
+            selector: &threshold.selector,
             value: check.value.as_ref().ok(),
             check: Some(check),
-            status: assessment.status_of(check).name(),
-            reason: assessment.reason_of(check),
+            status: assessment.status_for(check).name(),
+            reason: assessment.reason_for(check),
         }
     }
 
@@ -55,7 +57,7 @@ impl<'r> ThresholdRow<'r> {
         ThresholdRow {
             text: &objective.text,
             kind: objective.sense(),
-            selection: &objective.selection,
+            selector: &objective.selector,
             value: assessment.objective_value(),
             check: None,
             status: assessment.status().name(),
@@ -63,12 +65,12 @@ impl<'r> ThresholdRow<'r> {
         }
     }
 
-    fn to_line(&self, report: &Report, assessment: &Assessment) -> Line {
-        let metric = self.selection.metric;
+    fn to_csv_row(&self, report: &Report, assessment: &Assessment) -> CsvRow {
+        let metric = self.selector.metric;
         let threshold = self.check.map(|check| &check.threshold);
         let estimate = self.value.map(|value| value.estimate);
 
-        let key = Line::for_case(report.scenario, &assessment.case)
+        let key = CsvRow::for_case(report.scenario, &assessment.case)
             .name(self.text)
             .plain(self.kind)
             .plain(metric.to_string());
@@ -86,13 +88,13 @@ impl<'r> ThresholdRow<'r> {
 }
 
 /// Appends the namespace, the location and the phase of a value; empty cells without one.
-fn with_scope(line: Line, value: Option<&MetricValue>) -> Line {
+fn with_scope(row: CsvRow, value: Option<&MetricValue>) -> CsvRow {
     let Some(value) = value else {
-        return line.name("").name("").name("");
+        return row.name("").name("").name("");
     };
 
     let phase = value.phase.as_ref().map(ToString::to_string);
-    line.name(value.namespace_in_files().as_deref().unwrap_or("*"))
+    row.name(value.namespace_label().as_deref().unwrap_or("*"))
         .name(value.location.as_deref().unwrap_or("*"))
         .name(phase.as_deref().unwrap_or("*"))
 }

@@ -3,10 +3,10 @@
 use maud::html;
 use serde::Serialize;
 
-use super::{STYLE, folds, gallery, overview};
+use super::{STYLE, details, gallery, overview};
 use crate::charts;
 use crate::summary::RunSummary;
-use crate::summary::illustration::Illustrations;
+use crate::summary::visuals::Visuals;
 
 /// HTML for a page that has the [`THEME`](super::THEME) and [`Excerpt::style_sheet`]. Each part
 /// belongs in an element of the class `report`.
@@ -21,21 +21,21 @@ pub struct Excerpt {
 
 impl Excerpt {
     /// `notes` are the warnings about the scenario.
-    pub fn new(summary: &RunSummary, illustrations: &Illustrations, notes: &[String]) -> Excerpt {
-        let charts = gallery::drawn_charts(illustrations)
+    pub fn new(summary: &RunSummary, visuals: &Visuals, warnings: &[String]) -> Excerpt {
+        let charts = gallery::drawn_charts(visuals)
             .filter(|chart| !matches!(chart.plot, charts::Plot::Map(_)));
         let details = html! {
-            (overview::impacts_and_paths(illustrations))
+            (overview::impacts_and_paths(visuals))
             (gallery::gallery(charts))
-            (overview::setup(&summary.setup, notes))
-            (folds::results(summary, illustrations))
-            (folds::by_location(illustrations.by_location.as_ref()))
+            (overview::setup(&summary.setup, warnings))
+            (details::results(summary, visuals))
+            (details::by_location(visuals.by_location.as_ref()))
         };
 
         Excerpt {
             summary: overview::summary_lines(&summary.lines).into_string(),
-            tiles: overview::tiles(&illustrations.tiles).into_string(),
-            map: overview::map(illustrations).into_string(),
+            tiles: overview::tiles(&visuals.tiles).into_string(),
+            map: overview::map(visuals).into_string(),
             details: details.into_string(),
         }
     }

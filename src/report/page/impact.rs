@@ -2,9 +2,9 @@
 
 use maud::{Markup, html};
 
-use crate::charts::values::Value;
-use crate::summary::illustration::impact::{Impact, ImpactRow};
-use crate::summary::unbroken;
+use crate::charts::values::LabeledValue;
+use crate::summary::visuals::impact::{Impact, ImpactRow};
+use crate::summary::with_nbsp;
 
 pub(super) fn impact(impact: &Impact) -> Markup {
     html! {
@@ -31,10 +31,10 @@ fn row(row: &ImpactRow) -> Markup {
                     outcomes.latencies.each_ref().map(Option::as_deref);
                 td {
                     @if let Some(errors) = &outcomes.read_errors {
-                        (outcome("Reads", errors, outcomes.stale_reads.as_ref(), read_latency))
+                        (outcome_bar("Reads", errors, outcomes.stale_reads.as_ref(), read_latency))
                     }
                     @if let Some(errors) = &outcomes.write_errors {
-                        (outcome("Writes", errors, None, write_latency))
+                        (outcome_bar("Writes", errors, None, write_latency))
                     }
                 }
             }
@@ -43,15 +43,20 @@ fn row(row: &ImpactRow) -> Markup {
 }
 
 /// `stale` is a share of the requests that succeed.
-fn outcome(requests: &str, errors: &Value, stale: Option<&Value>, latency: Option<&str>) -> Markup {
-    let share = |value: &Value| value.number.unwrap_or(0.0).clamp(0.0, 1.0);
-    let failed = share(errors);
-    let failed_or_stale = failed + (1.0 - failed) * stale.map_or(0.0, share);
-    let width = |share: f64| format!("{:.1}%", 100.0 * share);
+fn outcome_bar(
+    label: &str,
+    errors: &LabeledValue,
+    stale: Option<&LabeledValue>,
+    latency: Option<&str>,
+) -> Markup {
+    let fraction = |value: &LabeledValue| value.number.unwrap_or(0.0).clamp(0.0, 1.0);
+    let failed = fraction(errors);
+    let failed_or_stale = failed + (1.0 - failed) * stale.map_or(0.0, fraction);
+    let width = |fraction: f64| format!("{:.1}%", 100.0 * fraction);
 
     html! {
         div .outcome {
-            span { (requests) }
+            span { (label) }
             svg aria-hidden="true" {
                 rect .old width=(width(failed_or_stale)) height="100%" {}
                 rect .failed width=(width(failed)) height="100%" {}
@@ -59,7 +64,7 @@ fn outcome(requests: &str, errors: &Value, stale: Option<&Value>, latency: Optio
             div {
                 @if failed > 0.0 { b .failed title=(errors.with_interval()) { (errors.text) " failed" } }
                 @match stale {
-                    Some(stale) if share(stale) > 0.0 => b .old title=(stale.with_interval()) {
+                    Some(stale) if fraction(stale) > 0.0 => b .old title=(stale.with_interval()) {
                         @if failed > 0.0 { "rest " } (stale.text) " stale"
                     },
                     _ if failed > 0.0 => {},
@@ -67,7 +72,7 @@ fn outcome(requests: &str, errors: &Value, stale: Option<&Value>, latency: Optio
                     None => "all succeeded",
                 }
             }
-            @if let Some(text) = latency { small { (unbroken(text)) } }
+            @if let Some(text) = latency { small { (with_nbsp(text)) } }
         }
     }
 }

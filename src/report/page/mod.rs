@@ -3,8 +3,8 @@
 //! It is drawn from `run.json`, which may come from somebody else. That has only texts and numbers,
 //! and all of them are escaped.
 
+mod details;
 mod excerpt;
-mod folds;
 mod gallery;
 mod head;
 mod impact;
@@ -17,12 +17,12 @@ use serde::Deserialize;
 use thiserror::Error;
 
 use crate::charts::{self, Chart, Plot};
-use crate::part::Part;
-use crate::summary::illustration::{Illustrations, Lead};
-use crate::summary::{Fact, RunSummary, Table, unbroken};
+use crate::part::ReportPart;
+use crate::summary::visuals::{LeadVisual, Visuals};
+use crate::summary::{RunSummary, SetupLine, SummaryTable, with_nbsp};
 use crate::text::grid::shorten;
+use details::VariantText;
 pub use excerpt::Excerpt;
-use folds::VariantText;
 pub use head::{csp_hash, head};
 use prose::{heading, with_code};
 
@@ -35,7 +35,7 @@ pub const THEME: &str = include_str!("theme.css");
 const STYLE: &str = include_str!("style.css");
 
 /// A longer title or question loses its middle, so that it cannot push the summary off the screen.
-const MAX_QUESTION_CHARACTERS: usize = 300;
+const MAX_HEADER_CHARS: usize = 300;
 
 fn style() -> String {
     [THEME, STYLE, &charts::style_sheet()].concat()
@@ -61,12 +61,12 @@ pub struct PageContent {
     summary: Option<RunSummary>,
     /// Only if there is no summary, which has its own.
     #[serde(default)]
-    setup: Vec<Fact>,
+    setup: Vec<SetupLine>,
     #[serde(default)]
-    all_metrics: Vec<Table>,
+    all_metrics: Vec<SummaryTable>,
     #[serde(default)]
-    illustrations: Illustrations,
-    parts: Vec<Part>,
+    illustrations: Visuals,
+    parts: Vec<ReportPart>,
     files: Vec<String>,
     #[serde(default)]
     resolved: String,
@@ -79,7 +79,7 @@ impl PageContent {
     ///
     /// # Errors
     /// The manifest is invalid, or comes from another version.
-    pub fn read(manifest: &[u8]) -> Result<PageContent, PageError> {
+    pub fn parse(manifest: &[u8]) -> Result<PageContent, PageError> {
         serde_json::from_slice(manifest).map_err(|error| {
             PageError(format!(
                 "run.json: invalid, or written by another version of edgelag: {error}\n  = help: \
@@ -111,19 +111,22 @@ impl PageContent {
         } else {
             &self.title
         };
-        shorten(name, MAX_QUESTION_CHARACTERS)
+        shorten(name, MAX_HEADER_CHARS)
     }
 
     /// Returns the summary or, without a run, the cause and the best fix that `why` found.
-    fn lines(&self) -> Vec<String> {
+    fn summary_lines(&self) -> Vec<String> {
         if let Some(summary) = &self.summary {
             return summary.lines.clone();
         }
 
-        let cause = self.parts.first().and_then(|story| match story.chart {
-            Some(_) => Some(&story.title),
-            None => story.lines.first(),
-        });
+        let cause = self
+            .parts
+            .first()
+            .and_then(|narrative| match narrative.chart {
+                Some(_) => Some(&narrative.title),
+                None => narrative.lines.first(),
+            });
         let fixes = self.parts.iter().skip(1).find(|part| part.table.is_some());
         cause
             .into_iter()
@@ -133,32 +136,40 @@ impl PageContent {
     }
 
     fn main(&self) -> Markup {
-        let question = shorten(&self.question, MAX_QUESTION_CHARACTERS);
-        let accuracy = self.summary.as_ref().and_then(|it| it.accuracy.as_ref());
-        let of_parts = self.parts.iter().filter_map(|part| part.chart.as_ref());
-        let charts: Vec<&Chart> = self.illustrations.charts.iter().chain(of_parts).collect();
+        let question = shorten(&self.question, MAX_HEADER_CHARS);
+        let accuracy = self
+            .summary
+            .as_ref()
+            .and_then(|summary| summary.accuracy.as_ref());
+        let part_charts = self.parts.iter().filter_map(|part| part.chart.as_ref());
+        let charts: Vec<&Chart> = self
+            .illustrations
+            .charts
+            .iter()
+            .chain(part_charts)
+            .collect();
 
         html! {
             main {
                 header {
                     p .brand { "Simulated by " b { "edgelag" } }
                     h1 dir="auto" { (self.name()) }
-                    @if !question.is_empty() { p .question dir="auto" { (unbroken(&question)) } }
-                    (overview::summary_lines(&self.lines()))
+                    @if !question.is_empty() { p .question dir="auto" { (with_nbsp(&question)) } }
+                    (overview::summary_lines(&self.summary_lines()))
                 }
                 (self.evidence())
                 div .folds {
-                    @for chart in self.other_charts(true) { (folds::chart(chart)) }
-                    (folds::by_location(self.illustrations.by_location.as_ref()))
-                    (folds::all_metrics(&self.all_metrics))
-                    (folds::scenario(&self.resolved, &self.variants))
-                    (folds::downloads(&self.files, &charts))
+                    @for chart in self.secondary_charts(true) { (details::chart(chart)) }
+                    (details::by_location(self.illustrations.by_location.as_ref()))
+                    (details::all_metrics(&self.all_metrics))
+                    (details::scenario(&self.resolved, &self.variants))
+                    (details::downloads(&self.files, &charts))
                 }
                 footer {
                     p {
                         "Bands and whiskers are 95% confidence intervals, and ~ marks a value that "
                         "is uncertain by more than half. "
-                        @if let Some(accuracy) = accuracy { (unbroken(accuracy)) }
+                        @if let Some(accuracy) = accuracy { (with_nbsp(accuracy)) }
                     }
                     p { "Simulated with edgelag " (self.edgelag) ". Map data: Natural Earth." }
                     p { "To reproduce: " code { (self.command) } }
@@ -168,56 +179,56 @@ impl PageContent {
     }
 
     /// Returns the charts that don't open the report, and that are folded away or not.
-    fn other_charts(&self, is_folded: bool) -> impl Iterator<Item = &Chart> {
+    fn secondary_charts(&self, is_collapsed: bool) -> impl Iterator<Item = &Chart> {
         let lead = self.illustrations.lead_charts();
         gallery::drawn_charts(&self.illustrations).filter(move |chart| {
-            !lead.contains(chart) && self.illustrations.is_folded(chart) == is_folded
+            !lead.contains(chart) && self.illustrations.is_collapsed(chart) == is_collapsed
         })
     }
 
     /// Lays out everything between the summary and the folds, starting with the answer.
     fn evidence(&self) -> Markup {
-        let illustrations = &self.illustrations;
-        let facts = self
+        let visuals = &self.illustrations;
+        let setup_lines = self
             .summary
             .as_ref()
             .map_or(&self.setup, |summary| &summary.setup);
 
-        let setup = overview::setup(facts, &self.warnings);
-        let lead = gallery::gallery(illustrations.lead_charts().into_iter());
+        let setup = overview::setup(setup_lines, &self.warnings);
+        let lead = gallery::gallery(visuals.lead_charts().into_iter());
         let parts = html! { @for section in &self.parts { (part(section)) } };
         let results = html! {
-            @if let Some(summary) = &self.summary { (folds::results(summary, illustrations)) }
+            @if let Some(summary) = &self.summary { (details::results(summary, visuals)) }
         };
         let details = html! {
-            (overview::tiles(&illustrations.tiles))
-            (overview::impacts_and_paths(illustrations))
+            (overview::tiles(&visuals.tiles))
+            (overview::impacts_and_paths(visuals))
         };
-        let others = gallery::gallery(self.other_charts(false));
+        let others = gallery::gallery(self.secondary_charts(false));
 
         html! {
-            @match illustrations.lead {
+            @match visuals.lead {
                 // Without a run, the explanation is the answer.
                 _ if self.summary.is_none() => { (parts) div .overview { div .answer { (lead) } (setup) } }
-                Lead::Map => {
-                    div .overview { div .answer { (overview::map(illustrations)) } (setup) }
+                LeadVisual::Map => {
+                    div .overview { div .answer { (overview::map(visuals)) } (setup) }
                     (details) (parts) (others) (results)
                 }
-                Lead::Story | Lead::Timeline | Lead::Capacity => {
+                LeadVisual::Story | LeadVisual::Timeline | LeadVisual::Capacity => {
                     div .overview { div .answer { (lead) } (setup) }
                     (parts)
-                    @if illustrations.lead == Lead::Capacity { (results) (others) (details) }
+                    @if visuals.lead == LeadVisual::Capacity { (results) (others) (details) }
                     @else { (details) (others) (results) }
                 }
-                Lead::Sweep => { div .answer { (lead) } (results) (setup) (details) (parts) (others) }
-                Lead::Table => { div .answer { (results) } (setup) (details) (parts) (others) }
+                LeadVisual::Sweep => { div .answer { (lead) } (results) (setup) (details) (parts) (others) }
+                LeadVisual::Table => { div .answer { (results) } (setup) (details) (parts) (others) }
             }
         }
     }
 }
 
 /// The words of a part beside its chart, and its table below them.
-fn part(part: &Part) -> Markup {
+fn part(part: &ReportPart) -> Markup {
     // A story's chart already has its title and all of its lines.
     if let Some(chart) = &part.chart
         && chart.title == part.title
@@ -231,7 +242,7 @@ fn part(part: &Part) -> Markup {
         return html! {
             section .fixes {
                 (heading(&part.title, &chart.subtitle))
-                (gallery::drawing(chart))
+                (gallery::inline_svg(chart))
                 @for line in &part.lines { p dir="auto" { (with_code(line)) } }
             }
         };

@@ -2,54 +2,54 @@
 
 use maud::{Markup, html};
 
-use super::gallery::drawing;
+use super::gallery::inline_svg;
 use super::impact::impact;
 use super::prose::with_code;
-use super::tables::class_of_mark;
+use super::tables::mark_class;
 use crate::charts::Plot;
-use crate::charts::values::Value;
-use crate::summary::illustration::Illustrations;
-use crate::summary::illustration::single_run::{RequestPath, Stop, Tile, Trend};
-use crate::summary::{Fact, unbroken};
+use crate::charts::values::LabeledValue;
+use crate::summary::visuals::Visuals;
+use crate::summary::visuals::single_run::{PathNode, RequestPath, Tile, Trend};
+use crate::summary::{SetupLine, with_nbsp};
 use crate::text::format::capitalized;
 
 /// The lines of the summary, in the words of the terminal.
 pub(super) fn summary_lines(lines: &[String]) -> Markup {
-    html! { @for line in lines { p .lead dir="auto" { (unbroken(line)) } } }
+    html! { @for line in lines { p .lead dir="auto" { (with_nbsp(line)) } } }
 }
 
-pub(super) fn map(illustrations: &Illustrations) -> Markup {
-    let map = illustrations
+pub(super) fn map(visuals: &Visuals) -> Markup {
+    let map = visuals
         .charts
         .iter()
-        .find(|it| matches!(it.plot, Plot::Map(_)));
+        .find(|chart| matches!(chart.plot, Plot::Map(_)));
     html! {
         @if let Some(map) = map {
             figure {
-                figcaption .subtitle dir="auto" { (unbroken(&map.subtitle)) }
-                (drawing(map))
+                figcaption .subtitle dir="auto" { (with_nbsp(&map.subtitle)) }
+                (inline_svg(map))
             }
         }
     }
 }
 
 /// `notes` are the warnings about the scenario.
-pub(super) fn setup(facts: &[Fact], notes: &[String]) -> Markup {
+pub(super) fn setup(lines: &[SetupLine], warnings: &[String]) -> Markup {
     html! {
         section .setup {
             h2 { "Setup" }
             dl {
-                @for fact in facts {
-                    dt { (fact.label) }
+                @for line in lines {
+                    dt { (line.label) }
                     dd {
-                        @for phrase in fact.text.split(Fact::SEPARATOR) {
+                        @for phrase in line.text.split(SetupLine::SEPARATOR) {
                             span { (with_code(phrase)) } " "
                         }
                     }
                 }
-                @for note in notes {
+                @for warning in warnings {
                     dt { "Note" }
-                    dd { (with_code(&capitalized(note))) }
+                    dd { (with_code(&capitalized(warning))) }
                 }
             }
         }
@@ -57,65 +57,69 @@ pub(super) fn setup(facts: &[Fact], notes: &[String]) -> Markup {
 }
 
 pub(super) fn tiles(tiles: &[Tile]) -> Markup {
-    html! { @if !tiles.is_empty() { ul .tiles { @for it in tiles { (tile(it)) } } } }
+    html! { @if !tiles.is_empty() { ul .tiles { @for tile in tiles { (render_tile(tile)) } } } }
 }
 
-fn tile(tile: &Tile) -> Markup {
-    let Value { text, interval, .. } = &tile.value;
+fn render_tile(tile: &Tile) -> Markup {
+    let LabeledValue { text, interval, .. } = &tile.value;
     html! {
-        li class=[tile.mark.map(class_of_mark)] {
+        li class=[tile.mark.map(mark_class)] {
             span { (tile.label) }
-            b { (unbroken(text)) @if let Some(mark) = tile.mark { " " (mark.symbol()) } }
+            b { (with_nbsp(text)) @if let Some(mark) = tile.mark { " " (mark.symbol()) } }
             div {
                 @if let Some(change) = &tile.change {
                     @match tile.trend {
-                        Some(Trend::Better) => small .better { (unbroken(change)) " · better" },
-                        Some(Trend::Worse) => small .worse { (unbroken(change)) " · worse" },
-                        None => small { (unbroken(change)) },
+                        Some(Trend::Better) => small .better { (with_nbsp(change)) " · better" },
+                        Some(Trend::Worse) => small .worse { (with_nbsp(change)) " · worse" },
+                        None => small { (with_nbsp(change)) },
                     }
                 }
-                @if let Some(it) = &tile.threshold { small { "must be " (unbroken(it)) } }
-                @if !interval.is_empty() { small { "95% CI " (unbroken(interval)) } }
+                @if let Some(threshold) = &tile.threshold { small { "must be " (with_nbsp(threshold)) } }
+                @if !interval.is_empty() { small { "95% CI " (with_nbsp(interval)) } }
             }
         }
     }
 }
 
-pub(super) fn impacts_and_paths(illustrations: &Illustrations) -> Markup {
+pub(super) fn impacts_and_paths(visuals: &Visuals) -> Markup {
     html! {
-        @if !illustrations.impacts.is_empty() {
+        @if !visuals.impacts.is_empty() {
             div .impacts {
-                @for fault in &illustrations.impacts { (impact(fault)) }
+                @for fault in &visuals.impacts { (impact(fault)) }
                 p .legend {
                     "Requests count by their start, so some succeed after the fault ends. "
                     "Times are the mean latencies of successful ones, before → during."
                 }
             }
         }
-        @for path in &illustrations.request_paths { (request_path(path)) }
+        @for path in &visuals.request_paths { (request_path(path)) }
     }
 }
 
 /// Boxes connected by bands, whose thickness is proportional to their rate.
 fn request_path(path: &RequestPath) -> Markup {
-    const THICKEST_PIXELS: f64 = 18.0;
+    const MAX_THICKNESS_PX: f64 = 18.0;
 
-    let highest = path.hops.iter().map(|it| it.per_second).fold(0.0, f64::max);
+    let max_rate = path
+        .hops
+        .iter()
+        .map(|hop| hop.per_second)
+        .fold(0.0, f64::max);
     html! {
         ol .request-path aria-label="Read path" {
-            (stop(&path.clients))
+            (node(&path.clients))
             @for hop in &path.hops {
-                @let pixels = (THICKEST_PIXELS * hop.per_second / highest).max(1.0);
+                @let pixels = (MAX_THICKNESS_PX * hop.per_second / max_rate).max(1.0);
                 li .hop {
                     span { (hop.text) }
                     svg aria-hidden="true" height=(format!("{pixels:.1}")) {}
                 }
-                (stop(&hop.to))
+                (node(&hop.to))
             }
         }
     }
 }
 
-fn stop(stop: &Stop) -> Markup {
-    html! { li .stop { b dir="auto" { (stop.name) } small { (unbroken(&stop.details)) } } }
+fn node(node: &PathNode) -> Markup {
+    html! { li .stop { b dir="auto" { (node.name) } small { (with_nbsp(&node.details)) } } }
 }

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use unicode_width::UnicodeWidthStr;
 
 use crate::charts::table::Gauge;
-use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow, unbroken};
+use crate::summary::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark, with_nbsp};
 use crate::text::format::capitalized;
 use crate::text::grid::Grid;
 
@@ -18,13 +18,13 @@ const PHONE_COLUMNS: usize = 5;
 
 /// Where a table has the intervals of its values.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Intervals {
+pub(super) enum IntervalDisplay {
     InTooltips,
     BelowValues,
 }
 
 /// The tables, each in as many blocks as a page needs for its columns.
-pub(super) fn blocks(tables: &[Table]) -> Vec<Table> {
+pub(super) fn split_wide_tables(tables: &[SummaryTable]) -> Vec<SummaryTable> {
     let mut blocks = Vec::new();
     for table in tables {
         for start in (0..table.columns.len()).step_by(MAX_COLUMNS) {
@@ -34,42 +34,47 @@ pub(super) fn blocks(tables: &[Table]) -> Vec<Table> {
     blocks
 }
 
-pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
-    let is_of_cases = table.has_cases_as_rows;
+pub(super) fn table(table: &SummaryTable, intervals: IntervalDisplay) -> Markup {
+    let has_case_rows = table.has_cases_as_rows;
     let has_thresholds = table
         .columns
         .iter()
         .any(|column| !column.threshold.is_empty());
 
     html! {
-        table .cases[is_of_cases] .metrics[!is_of_cases] .has-thresholds[has_thresholds]
+        table .cases[has_case_rows] .metrics[!has_case_rows] .has-thresholds[has_thresholds]
             .stacked[!is_narrow(table)] .crowded[is_crowded(table)]
         {
-            @if is_of_cases { colgroup { col width=(width_of_names(table)); } }
-            thead { (periods(&table.columns)) (headings(table)) }
+            @if has_case_rows { colgroup { col width=(name_column_width(table)); } }
+            thead { (period_header(&table.columns)) (headings(table)) }
             tbody { @for case in &table.rows { (row(case, table, intervals)) } }
         }
     }
 }
 
 /// Whether a table fits a phone as it is.
-fn is_narrow(table: &Table) -> bool {
+fn is_narrow(table: &SummaryTable) -> bool {
     !table.has_cases_as_rows && table.columns.len() <= 3
 }
 
 /// Whether a phone needs two lines for the values of a row.
-fn is_crowded(table: &Table) -> bool {
-    table.columns.iter().filter(|it| !it.is_text).count() > PHONE_COLUMNS
+fn is_crowded(table: &SummaryTable) -> bool {
+    table
+        .columns
+        .iter()
+        .filter(|column| !column.is_text)
+        .count()
+        > PHONE_COLUMNS
 }
 
 /// In pixels. Longer names wrap.
-fn width_of_names(table: &Table) -> usize {
+fn name_column_width(table: &SummaryTable) -> usize {
     let longest = table.rows.iter().map(|row| row.name.width()).max();
     (longest.unwrap_or(0) * 8 + 36).clamp(110, 260)
 }
 
 /// The row that has each period above its columns.
-fn periods(columns: &[TableColumn]) -> Markup {
+fn period_header(columns: &[TableColumn]) -> Markup {
     html! {
         @if columns.iter().any(|column| !column.period.is_empty()) {
             tr .periods {
@@ -82,7 +87,7 @@ fn periods(columns: &[TableColumn]) -> Markup {
     }
 }
 
-fn headings(table: &Table) -> Markup {
+fn headings(table: &SummaryTable) -> Markup {
     // The headings of other tables can be names. The longest word of a metric fits a phone only
     // with a hyphen.
     let text = |column: &TableColumn| {
@@ -95,24 +100,24 @@ fn headings(table: &Table) -> Markup {
 
     html! {
         tr .headings {
-            td { (unbroken(&table.corner)) }
+            td { (with_nbsp(&table.corner)) }
             @for column in &table.columns {
                 th scope="col" .words[column.is_text] {
                     (text(column))
                     @if !column.period.is_empty() { small .period { (column.period) } }
-                    @if !column.threshold.is_empty() { small { (unbroken(&column.threshold)) } }
+                    @if !column.threshold.is_empty() { small { (with_nbsp(&column.threshold)) } }
                 }
             }
         }
     }
 }
 
-fn row(row: &TableRow, table: &Table, intervals: Intervals) -> Markup {
+fn row(row: &TableRow, table: &SummaryTable, intervals: IntervalDisplay) -> Markup {
     html! {
-        tr class=[row.mark.map(class_of_mark)] {
+        tr class=[row.mark.map(mark_class)] {
             th scope="row" {
                 @if let Some(mark) = row.mark { span .mark { (mark.symbol()) } " " }
-                bdi { (unbroken(&row.name)) }
+                bdi { (with_nbsp(&row.name)) }
             }
             @for (value, column) in row.cells.iter().zip(&table.columns) {
                 (cell(value, column, intervals))
@@ -121,19 +126,19 @@ fn row(row: &TableRow, table: &Table, intervals: Intervals) -> Markup {
     }
 }
 
-fn cell(cell: &TableCell, column: &TableColumn, intervals: Intervals) -> Markup {
+fn cell(cell: &TableCell, column: &TableColumn, intervals: IntervalDisplay) -> Markup {
     let class = match cell.mark {
-        Some(mark) => Some(class_of_mark(mark)),
+        Some(mark) => Some(mark_class(mark)),
         None if column.is_text => Some("words"),
         None => None,
     };
 
     html! {
         td class=[class] title=[tooltip(cell, intervals)] {
-            span { (unbroken(&cell.marked_text())) }
+            span { (with_nbsp(&cell.marked_text())) }
             @if let Some(gauge) = cell.gauge { (bar(gauge)) }
-            @if intervals == Intervals::BelowValues && !cell.interval.is_empty() {
-                small { (unbroken(&cell.interval)) }
+            @if intervals == IntervalDisplay::BelowValues && !cell.interval.is_empty() {
+                small { (with_nbsp(&cell.interval)) }
             }
         }
     }
@@ -149,19 +154,19 @@ fn bar(gauge: Gauge) -> Markup {
     }
 }
 
-fn tooltip(cell: &TableCell, intervals: Intervals) -> Option<String> {
-    if intervals == Intervals::BelowValues || cell.interval.is_empty() {
+fn tooltip(cell: &TableCell, intervals: IntervalDisplay) -> Option<String> {
+    if intervals == IntervalDisplay::BelowValues || cell.interval.is_empty() {
         return None;
     }
     Some(format!("95% CI: {}", cell.interval))
 }
 
-pub(super) fn class_of_mark(mark: Mark) -> &'static str {
+pub(super) fn mark_class(mark: VerdictMark) -> &'static str {
     match mark {
-        Mark::Best => "best",
-        Mark::Pass => "pass",
-        Mark::Fail => "fail",
-        Mark::Inconclusive => "inconclusive",
+        VerdictMark::Best => "best",
+        VerdictMark::Pass => "pass",
+        VerdictMark::Fail => "fail",
+        VerdictMark::Inconclusive => "inconclusive",
     }
 }
 

@@ -5,11 +5,11 @@ use maud::{Markup, PreEscaped, html};
 use edgelag_experiment::{Assessment, Check, Status};
 use edgelag_scenario::text::escape;
 
-use super::verdict::{check_in_words, obstacle};
-use super::{DecidedRun, Extent, RunSummary};
+use super::verdict::{describe_check, obstacle};
+use super::{DecidedRun, RunSummary, Verbosity};
 
 /// One test of the document.
-struct Test {
+struct TestCase {
     class: String,
     name: String,
     status: Status,
@@ -26,7 +26,7 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
     let mut tests = Vec::new();
     for (case, candidate) in run.decision.candidates.iter().enumerate() {
         let assessment = &candidate.assessment;
-        if !decides_outcome(run, case) {
+        if !determines_verdict(run, case) {
             continue;
         }
 
@@ -34,14 +34,14 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
             assessment
                 .checks
                 .iter()
-                .map(|check| Test::from_check(run, case, check)),
+                .map(|check| TestCase::from_check(run, case, check)),
         );
         if assessment.checks.is_empty()
             && assessment.is_ruled_out()
-            && run.decision.outcome.is_some()
+            && run.decision.verdict.is_some()
         {
-            tests.push(Test {
-                class: class(name, assessment),
+            tests.push(TestCase {
+                class: class_name(name, assessment),
                 name: "limits of the system".to_owned(),
                 status: Status::Fail,
                 message: obstacle(run, case).unwrap_or_default(),
@@ -50,11 +50,14 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
     }
 
     // An objective or a search can be inconclusive although no threshold is.
-    let summary = RunSummary::new(run, Extent::Usual);
-    if let Some(status) = run.decision.outcome.filter(|&it| it != Status::Pass)
+    let summary = RunSummary::new(run, Verbosity::Normal);
+    if let Some(status) = run
+        .decision
+        .verdict
+        .filter(|&status| status != Status::Pass)
         && tests.iter().all(|test| test.status != status)
     {
-        tests.push(Test {
+        tests.push(TestCase {
             class: escape(name),
             name: "objective".to_owned(),
             status,
@@ -91,34 +94,37 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
     document.into_string()
 }
 
-fn decides_outcome(run: &DecidedRun, case: usize) -> bool {
+fn determines_verdict(run: &DecidedRun, case: usize) -> bool {
     let decision = run.decision;
     let is_result = match &decision.solutions {
-        Some(solutions) => solutions.all.iter().any(|it| it.case() == Some(case)),
+        Some(solutions) => solutions
+            .all
+            .iter()
+            .any(|solution| solution.case() == Some(case)),
         None => true,
     };
     let status = run.candidate(case).assessment.status();
-    is_result && (decision.each_must_pass || Some(status) == decision.outcome)
+    is_result && (decision.each_must_pass || Some(status) == decision.verdict)
 }
 
-impl Test {
-    fn from_check(run: &DecidedRun, case: usize, check: &Check) -> Test {
+impl TestCase {
+    fn from_check(run: &DecidedRun, case: usize, check: &Check) -> TestCase {
         let assessment = &run.candidate(case).assessment;
         let threshold = &check.threshold;
-        let ruled_out = assessment
+        let rejection_reason = assessment
             .is_ruled_out()
             .then(|| obstacle(run, case))
             .flatten();
 
-        Test {
-            class: class(run.name, assessment),
+        TestCase {
+            class: class_name(run.name, assessment),
             name: escape(&format!(
                 "{} ({})",
                 threshold.text,
-                threshold.selection.metric.label()
+                threshold.selector.metric.label()
             )),
-            status: assessment.status_of(check),
-            message: ruled_out.unwrap_or_else(|| check_in_words(run, case, check)),
+            status: assessment.status_for(check),
+            message: rejection_reason.unwrap_or_else(|| describe_check(run, case, check)),
         }
     }
 
@@ -135,7 +141,7 @@ impl Test {
     }
 }
 
-fn class(scenario: &str, assessment: &Assessment) -> String {
+fn class_name(scenario: &str, assessment: &Assessment) -> String {
     match assessment.case.as_str() {
         "" => escape(scenario),
         case => escape(&format!("{scenario}.{case}")),

@@ -8,23 +8,23 @@ use edgelag_experiment::{CaseMetrics, CaseSummary, CaseTrials, summarize_overall
 use edgelag_model::case::MetricKey;
 use edgelag_scenario::text::escape;
 
-use crate::text::numbers::{interval, value_text};
+use crate::text::numbers::{format_metric_value, interval};
 
 /// The table of all finished trials, in at most `lines` lines.
-pub fn live_metrics(cases: &[CaseTrials], lines: usize) -> String {
+pub fn live_metrics(cases: &[CaseTrials], max_lines: usize) -> String {
     let summary = summarize_overall(cases);
-    let started = cases.iter().filter(|case| !case.trials.is_empty());
+    let started_cases = cases.iter().filter(|case| !case.trials.is_empty());
     let count = summary.cases().len();
-    let lines_per_case = (lines / count.max(1)).max(1);
-    let shown = if count > lines {
-        lines.saturating_sub(1)
+    let lines_per_case = (max_lines / count.max(1)).max(1);
+    let visible_count = if count > max_lines {
+        max_lines.saturating_sub(1)
     } else {
         count
     };
 
     let mut table = Table::new();
     table.load_style(NOTHING);
-    for (case, summary) in started.zip(summary.cases()).take(shown) {
+    for (case, summary) in started_cases.zip(summary.cases()).take(visible_count) {
         table.add_rows(rows(case, summary).into_iter().take(lines_per_case));
     }
     if let Some(names) = table.column_mut(0) {
@@ -34,9 +34,9 @@ pub fn live_metrics(cases: &[CaseTrials], lines: usize) -> String {
         values.set_cell_alignment(CellAlignment::Right);
     }
 
-    match count - shown {
+    match count - visible_count {
         0 => table.trim_fmt(),
-        more => format!("{}\nand {more} more", table.trim_fmt()),
+        hidden_count => format!("{}\nand {hidden_count} more", table.trim_fmt()),
     }
 }
 
@@ -51,7 +51,7 @@ fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
             rows.push([
                 std::mem::take(&mut title),
                 metric.label(),
-                value_text(metric, &value, 0),
+                format_metric_value(metric, &value, 0),
                 interval(metric, &value),
             ]);
         }

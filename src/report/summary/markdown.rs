@@ -2,37 +2,37 @@
 
 use itertools::Itertools;
 
-use super::{Fact, RunSummary, Table, TableCell, TableColumn};
+use super::{RunSummary, SetupLine, SummaryTable, TableCell, TableColumn};
 use crate::text::format::capitalized;
 use crate::text::grid::escape_markdown;
 
 impl RunSummary {
     /// `notes` are the warnings about the scenario.
-    pub fn to_markdown(&self, notes: &[String]) -> String {
+    pub fn to_markdown(&self, warnings: &[String]) -> String {
         let lines = self.lines.iter();
-        let top = lines
+        let headlines = lines
             .map(|line| format!("- {}", escape_markdown(line)))
             .join("\n");
 
-        let mut facts = Vec::new();
-        for Fact { label, text } in &self.setup {
+        let mut setup_items = Vec::new();
+        for SetupLine { label, text } in &self.setup {
             let text = escape_markdown(&capitalized(text));
-            facts.push(format!("- **{}:** {text}", escape_markdown(label)));
+            setup_items.push(format!("- **{}:** {text}", escape_markdown(label)));
         }
-        for note in notes {
-            facts.push(format!("- **Note:** {}", escape_markdown(note)));
+        for warning in warnings {
+            setup_items.push(format!("- **Note:** {}", escape_markdown(warning)));
         }
 
-        let mut paragraphs = vec![format!("## {}", escape_markdown(&self.title)), top];
+        let mut paragraphs = vec![format!("## {}", escape_markdown(&self.title)), headlines];
         paragraphs.extend(self.tables.iter().map(table));
         paragraphs.push(escape_markdown(&self.legend.join(" · ")));
-        paragraphs.push(facts.join("\n"));
+        paragraphs.push(setup_items.join("\n"));
         paragraphs.retain(|paragraph| !paragraph.is_empty());
         paragraphs.join("\n\n") + "\n"
     }
 }
 
-fn table(table: &Table) -> String {
+fn table(table: &SummaryTable) -> String {
     let headings = table.columns.iter().map(TableColumn::full_heading);
     let mut lines = vec![
         table_line(&table.corner, headings),

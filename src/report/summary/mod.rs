@@ -1,41 +1,41 @@
 //! The summary of a run: a few lines, a table, and the setup.
 //!
 //! It does not guess the question. The scenario says what it asks, and the declarations of the
-//! metrics supply the rest. All values go into a `Sheet` first. Lines and tables are both read from
+//! metrics supply the rest. All values go into a `MetricMatrix` first. Lines and tables are both read from
 //! it, so they can't disagree; the terminal, Markdown, JSON, JUnit and the page only lay them out.
 
 mod findings;
-pub(crate) mod illustration;
 pub(crate) mod junit;
 mod labels;
 pub(crate) mod live_metrics;
 mod markdown;
+mod matrix;
 mod names;
 mod outages;
 pub(crate) mod sample;
 mod setup;
-mod sheet;
 mod table;
 mod tables;
 mod terminal;
 mod text;
 mod verdict;
+pub(crate) mod visuals;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_experiment::{Candidate, Decision, Results};
+use edgelag_experiment::{Candidate, Decision, ExperimentResults};
 use edgelag_model::case::{Case, Threshold};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 
 use crate::text::numbers::with_separators;
 use labels::Incidents;
-use names::Names;
-pub use setup::Fact;
-pub(crate) use setup::facts_of_case;
-use sheet::{Axis, Sheet};
-pub use table::{Mark, Table, TableCell, TableColumn, TableRow};
-pub(crate) use text::unbroken;
+use matrix::{Axis, MetricMatrix};
+use names::CandidateNames;
+pub use setup::SetupLine;
+pub(crate) use setup::setup_lines_for_case;
+pub use table::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark};
+pub(crate) use text::with_nbsp;
 
 /// The summary has at most this many lines, apart from a notice that trials are missing.
 const MAX_LINES: usize = 3;
@@ -48,11 +48,11 @@ pub struct RunSummary {
     /// The verdict, downtime and data loss, the worst harm, and the main findings, in this order.
     pub lines: Vec<String>,
     /// The values behind the lines.
-    pub tables: Vec<Table>,
+    pub tables: Vec<SummaryTable>,
     /// What the marks in the tables mean.
     pub legend: Vec<String>,
     /// What was simulated.
-    pub setup: Vec<Fact>,
+    pub setup: Vec<SetupLine>,
     /// How far the round trips of the model are from real ones, for the page; `None` if the
     /// scenario states them.
     pub(crate) accuracy: Option<String>,
@@ -60,9 +60,9 @@ pub struct RunSummary {
 
 /// How much the tables have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Extent {
+pub enum Verbosity {
     /// The metrics that the scenario asks for or else the main ones, and all harms.
-    Usual,
+    Normal,
     /// Also the main metrics that differ between the cases, whatever the scenario asks for.
     WithTradeOffs,
     /// All metrics of all cases.
@@ -74,13 +74,13 @@ pub enum Extent {
 pub(crate) struct DecidedRun<'a> {
     name: &'a str,
     scenario: &'a Scenario,
-    results: &'a Results,
+    results: &'a ExperimentResults,
     decision: &'a Decision<'a>,
     /// Whether trials are missing.
     is_partial: bool,
     /// See [`Decision::thresholds`].
     thresholds: Vec<&'a Threshold>,
-    names: Names,
+    names: CandidateNames,
     incidents: Incidents,
 }
 
@@ -88,7 +88,7 @@ impl<'a> DecidedRun<'a> {
     pub(crate) fn new(
         name: &'a str,
         scenario: &'a Scenario,
-        results: &'a Results,
+        results: &'a ExperimentResults,
         decision: &'a Decision<'a>,
         is_partial: bool,
     ) -> DecidedRun<'a> {
@@ -99,7 +99,7 @@ impl<'a> DecidedRun<'a> {
             decision,
             is_partial,
             thresholds: decision.thresholds(),
-            names: Names::new(scenario, decision),
+            names: CandidateNames::new(scenario, decision),
             incidents: Incidents::new(decision),
         }
     }
@@ -114,14 +114,16 @@ impl<'a> DecidedRun<'a> {
     }
 
     /// Whether it has one case, and nothing to compare it with.
-    fn is_single(&self) -> bool {
+    fn is_single_case(&self) -> bool {
         self.decision.candidates.len() == 1 && self.decision.solutions.is_none()
     }
 
     /// Whether the scenario has no objective, no thresholds, and no `show`.
-    fn asks_nothing(&self) -> bool {
+    fn is_exploratory(&self) -> bool {
         let decision = self.decision;
-        decision.objective.is_none() && self.thresholds.is_empty() && decision.shown().is_empty()
+        decision.objective.is_none()
+            && self.thresholds.is_empty()
+            && decision.shown_metrics().is_empty()
     }
 
     fn placement_notice(&self) -> Option<String> {
@@ -144,38 +146,40 @@ impl<'a> DecidedRun<'a> {
         let runs = self.results.case_runs.iter();
         let finished: u64 = runs.map(|run| u64::from(run.trials)).sum();
         let cases = self.scenario.cases.iter();
-        let fixed: Option<u64> = cases
-            .map(|it| it.rounds.fixed_trials().map(u64::from))
+        let planned_trials: Option<u64> = cases
+            .map(|case| case.rounds.fixed_trials().map(u64::from))
             .sum();
 
-        Some(match fixed {
-            Some(all) => format!("Partial results: only {finished} of {all} trials have finished"),
+        Some(match planned_trials {
+            Some(total) => {
+                format!("Partial results: only {finished} of {total} trials have finished")
+            }
             None => format!("Partial results: the run was interrupted after {finished} trials"),
         })
     }
 }
 
 impl RunSummary {
-    pub(crate) fn new(run: &DecidedRun, extent: Extent) -> RunSummary {
-        let mut sheet = Sheet::new(run, Extent::Usual);
-        let breakdown = sheet.breakdown(run, Extent::Usual);
-        let tables = match extent {
-            Extent::Usual => tables::usual(run, &sheet, breakdown.as_ref()),
-            Extent::WithTradeOffs => {
+    pub(crate) fn new(run: &DecidedRun, verbosity: Verbosity) -> RunSummary {
+        let mut matrix = MetricMatrix::new(run, Verbosity::Normal);
+        let breakdown = matrix.breakdown(run, Verbosity::Normal);
+        let tables = match verbosity {
+            Verbosity::Normal => tables::standard(run, &matrix, breakdown.as_ref()),
+            Verbosity::WithTradeOffs => {
                 // A fix's name already says what changes.
-                let mut sheet = Sheet::new(run, extent);
-                for subject in &mut sheet.subjects {
+                let mut matrix = MetricMatrix::new(run, verbosity);
+                for subject in &mut matrix.entries {
                     subject.mechanism.clear();
                 }
-                tables::usual(run, &sheet, None)
+                tables::standard(run, &matrix, None)
             }
-            Extent::Everything => tables::everything(run, &Sheet::new(run, extent)),
+            Verbosity::Everything => tables::verbose(run, &MetricMatrix::new(run, verbosity)),
         };
 
-        if sheet.axis == Axis::Cases {
-            sheet.merge_sides();
+        if matrix.axis == Axis::Cases {
+            matrix.merge_sides();
         }
-        let lines = lines(run, sheet, breakdown);
+        let lines = lines(run, matrix, breakdown);
 
         let title = match run.scenario.title.as_str() {
             "" => run.name,
@@ -187,40 +191,46 @@ impl RunSummary {
             lines,
             legend: tables::legend(&tables),
             tables,
-            setup: setup::facts(run),
-            accuracy: setup::accuracy(&run.cases()),
+            setup: setup::setup_lines(run),
+            accuracy: setup::accuracy_caveat(&run.cases()),
         }
     }
 }
 
 fn lines<'a>(
     run: &DecidedRun,
-    mut sheet: Sheet<'a>,
-    mut breakdown: Option<Sheet<'a>>,
+    mut matrix: MetricMatrix<'a>,
+    mut breakdown: Option<MetricMatrix<'a>>,
 ) -> Vec<String> {
     let mut lines = verdict::lines(run);
-    let damage = outages::Damage::new(run);
+    let incidents = outages::IncidentSummary::new(run);
     let after_verdict = lines.len().min(1);
     lines.splice(
         after_verdict..after_verdict,
         run.placement_notice()
             .into_iter()
-            .chain(damage.headlines.clone()),
+            .chain(incidents.headlines.clone()),
     );
-    for sheet in [&mut sheet].into_iter().chain(&mut breakdown) {
-        sheet.series.retain(|series| !damage.covers(series));
+    for matrix in [&mut matrix].into_iter().chain(&mut breakdown) {
+        matrix.series.retain(|series| !incidents.covers(series));
     }
 
-    let harm = findings::harms(run, &sheet).first().copied();
+    let alert = findings::alerts(run, &matrix).first().copied();
     lines.truncate(
-        (MAX_LINES - usize::from(harm.is_some())).max(after_verdict + damage.headlines.len()),
+        (MAX_LINES - usize::from(alert.is_some())).max(after_verdict + incidents.headlines.len()),
     );
-    lines.extend(harm.map(|series| findings::statement(run, &sheet, series)));
-    lines.extend(damage.details);
+    lines.extend(alert.map(|series| findings::describe_series(run, &matrix, series)));
+    lines.extend(incidents.details);
     lines.truncate(MAX_LINES);
 
-    let room = MAX_LINES - lines.len();
-    lines.extend(findings::lines(run, &sheet, breakdown.as_ref(), harm, room));
+    let lines_left = MAX_LINES - lines.len();
+    lines.extend(findings::lines(
+        run,
+        &matrix,
+        breakdown.as_ref(),
+        alert,
+        lines_left,
+    ));
     if lines.is_empty() {
         lines.push("No results: no operation started after the warm-up".to_owned());
     }

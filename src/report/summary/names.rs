@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 
 use edgelag_experiment::{Candidate, Decision};
-use edgelag_model::case::{Case, Namespace, Population, Stream, SweepAxis};
+use edgelag_model::case::{Case, ClientGroup, Namespace, SweepAxis, TrafficStream};
 use edgelag_model::replication::PolicyKind;
 use edgelag_model::topology::Location;
 use edgelag_model::workload::ArrivalProcess;
@@ -18,10 +18,10 @@ use crate::text::names::city;
 use crate::text::numbers::number;
 
 /// A line names up to this many cases of a group.
-const MAX_NAMED: usize = 3;
+const MAX_LISTED_CASES: usize = 3;
 
 /// The names of the candidates of a decision, by their position in it.
-pub(super) struct Names {
+pub(super) struct CandidateNames {
     cases: Vec<CaseName>,
     /// The locations of all cases, by canonical name. The first spelling counts.
     locations: BTreeMap<String, String>,
@@ -30,7 +30,7 @@ pub(super) struct Names {
 struct CaseName {
     text: String,
     /// The values of the keys that vary; empty for systems and variants.
-    settings: Vec<SettingName>,
+    settings: Vec<SettingLabel>,
 }
 
 /// The cases of a run in which two numbers vary.
@@ -45,10 +45,10 @@ pub(super) struct CaseGrid {
 }
 
 /// A value with the words around it, such as `TTL 60 s` or `1,600 operations/s`.
-struct SettingName {
-    before: String,
+struct SettingLabel {
+    prefix: String,
     value: String,
-    after: &'static str,
+    suffix: &'static str,
     /// The value in the base unit of its key, if all values of the key are numbers.
     number: Option<f64>,
 }
@@ -84,24 +84,24 @@ pub(super) fn policy_name(namespace: &Namespace) -> &'static str {
 
 /// The traffic that the scenario states, with a population for each step of a flow. It leaves out
 /// the copies of writers that stand for a stream of changes, and the writes after misses.
-pub(super) fn clients(case: &Case) -> impl Iterator<Item = &Population> {
-    case.populations.iter().filter(|population| {
-        let has_source = case.namespaces[population.namespace]
+pub(super) fn declared_clients(case: &Case) -> impl Iterator<Item = &ClientGroup> {
+    case.client_groups.iter().filter(|client_group| {
+        let has_change_stream = case.namespaces[client_group.namespace]
             .change_stream
             .is_some();
-        population.fills_misses_of.is_none()
-            && (!has_source || population.writes_per_second() == 0.0)
+        client_group.fills_misses_for.is_none()
+            && (!has_change_stream || client_group.writes_per_second() == 0.0)
     })
 }
 
 /// One population for each `[client.NAME]` table.
-pub(super) fn arriving_clients(case: &Case) -> impl Iterator<Item = &Population> {
-    clients(case).filter(|population| !population.is_triggered())
+pub(super) fn arriving_clients(case: &Case) -> impl Iterator<Item = &ClientGroup> {
+    declared_clients(case).filter(|client_group| !client_group.is_triggered())
 }
 
 /// The sum of a rate over all clients, without peaks and flash crowds.
-pub(super) fn regular_rate(case: &Case, rate: fn(&Stream) -> f64) -> f64 {
-    let streams = clients(case).flat_map(|population| &population.streams);
+pub(super) fn baseline_rate(case: &Case, rate: fn(&TrafficStream) -> f64) -> f64 {
+    let streams = declared_clients(case).flat_map(|client_group| &client_group.streams);
     streams
         .filter(|stream| {
             stream.is_regular() && !matches!(stream.process, ArrivalProcess::Pulses { .. })
@@ -114,20 +114,24 @@ pub(super) fn regular_rate(case: &Case, rate: fn(&Stream) -> f64) -> f64 {
 pub(super) fn replica_locations(case: &Case) -> impl Iterator<Item = &Location> {
     let replicas = case.namespaces.iter().flat_map(|namespace| {
         let placement = &namespace.placement;
-        placement.replicas().map(|it| placement.location_of(it))
+        placement
+            .replicas()
+            .map(|replica| placement.enclosing_location(replica))
     });
-    replicas.unique().map(|at| &case.locations[at])
+    replicas.unique().map(|location| &case.locations[location])
 }
 
-impl Names {
-    pub(super) fn new(scenario: &Scenario, decision: &Decision) -> Names {
+impl CandidateNames {
+    pub(super) fn new(scenario: &Scenario, decision: &Decision) -> CandidateNames {
         let positions = || decision.candidates.iter().map(Candidate::position);
-        let mut cases: Vec<CaseName> = positions().map(|it| CaseName::new(scenario, it)).collect();
+        let mut cases: Vec<CaseName> = positions()
+            .map(|position| CaseName::new(scenario, position))
+            .collect();
 
         // Two regions can lie in one city, and two rates can round to the same digits.
         if !cases.iter().map(|name| &name.text).all_unique() {
             for (name, position) in cases.iter_mut().zip(positions()) {
-                name.text = escape(label_of(scenario, position));
+                name.text = escape(row_label(scenario, position));
                 name.settings.clear();
             }
         }
@@ -138,7 +142,7 @@ impl Names {
                 locations.insert(location.name.clone(), city(location));
             }
         }
-        Names { cases, locations }
+        CandidateNames { cases, locations }
     }
 
     /// The location with this canonical name.
@@ -154,48 +158,55 @@ impl Names {
     }
 
     /// Whether the cases are the values of one number, such as a TTL.
-    pub(super) fn is_ordered(&self) -> bool {
-        self.cases.len() > 1 && self.cases.iter().all(|it| it.only_number().is_some())
+    pub(super) fn is_numeric_sweep(&self) -> bool {
+        self.cases.len() > 1
+            && self
+                .cases
+                .iter()
+                .all(|case| case.sole_numeric_setting().is_some())
     }
 
     /// The value of the one number that varies, in its base unit and as the user wrote it.
-    pub(super) fn value(&self, case: usize) -> Option<(f64, &str)> {
-        let setting = self.cases[case].only_number()?;
+    pub(super) fn swept_value(&self, case: usize) -> Option<(f64, &str)> {
+        let setting = self.cases[case].sole_numeric_setting()?;
         Some((setting.number?, &setting.value))
     }
 
     /// The words around the values of the one number that varies, such as `TTL` or `reads/s`.
-    pub(super) fn varied_setting(&self) -> Option<String> {
-        Some(self.cases.first()?.only_number()?.name())
+    pub(super) fn swept_setting(&self) -> Option<String> {
+        Some(self.cases.first()?.sole_numeric_setting()?.name())
     }
 
     /// The first and the last value of the one number that varies, such as `TTL 1 s → 5 min`.
-    pub(super) fn ends(&self) -> Option<String> {
+    pub(super) fn sweep_endpoints(&self) -> Option<String> {
         self.span(0, self.cases.len().checked_sub(1)?, "→")
     }
 
     /// Such as `TTL 1 s to 6 s`; `None` unless the cases are all that lie between two numbers.
     fn range(&self, cases: &[usize]) -> Option<String> {
-        let number = |case: usize| self.value(case).map_or(f64::NAN, |(number, _)| number);
-        let ends = cases
+        let number = |case: usize| {
+            self.swept_value(case)
+                .map_or(f64::NAN, |(number, _)| number)
+        };
+        let extremes = cases
             .iter()
             .minmax_by(|&&a, &&b| number(a).total_cmp(&number(b)));
-        let (&low, &high) = ends.into_option()?;
+        let (&low, &high) = extremes.into_option()?;
 
-        let between =
-            (0..self.cases.len()).filter(|&it| (number(low)..=number(high)).contains(&number(it)));
-        if between.count() != cases.len() {
+        let cases_in_range = (0..self.cases.len())
+            .filter(|&case| (number(low)..=number(high)).contains(&number(case)));
+        if cases_in_range.count() != cases.len() {
             return None;
         }
         self.span(low, high, "to")
     }
 
-    fn span(&self, first: usize, last: usize, link: &str) -> Option<String> {
-        let first = self.cases[first].only_number()?;
-        let last = self.cases[last].only_number()?;
+    fn span(&self, first: usize, last: usize, separator: &str) -> Option<String> {
+        let first = self.cases[first].sole_numeric_setting()?;
+        let last = self.cases[last].sole_numeric_setting()?;
         Some(format!(
-            "{}{} {link} {}{}",
-            first.before, first.value, last.value, last.after
+            "{}{} {separator} {}{}",
+            first.prefix, first.value, last.value, last.suffix
         ))
     }
 
@@ -234,7 +245,7 @@ impl Names {
         self.join(cases, "and")
     }
 
-    /// A [`Names::group`] of which the reader chooses one.
+    /// A [`CandidateNames::group`] of which the reader chooses one.
     pub(super) fn alternatives(&self, cases: &[usize]) -> String {
         self.join(cases, "or")
     }
@@ -245,9 +256,9 @@ impl Names {
         };
 
         for (position, setting) in self.cases[first].settings.iter().enumerate() {
-            let all = self.cases.iter().map(|it| &it.settings[position].value);
-            if all
-                .positions(|it| *it == setting.value)
+            let values = self.cases.iter().map(|case| &case.settings[position].value);
+            if values
+                .positions(|value| *value == setting.value)
                 .eq(cases.iter().copied().sorted())
             {
                 return setting.text();
@@ -260,7 +271,7 @@ impl Names {
             return range;
         }
 
-        if cases.len() > MAX_NAMED {
+        if cases.len() > MAX_LISTED_CASES {
             return format!(
                 "{} {conjunction} {} others",
                 self.name(first),
@@ -279,7 +290,7 @@ impl CaseName {
     fn new(scenario: &Scenario, position: usize) -> CaseName {
         if !scenario.variants.is_empty() {
             return CaseName {
-                text: series_name(scenario, label_of(scenario, position)),
+                text: series_name(scenario, row_label(scenario, position)),
                 settings: Vec::new(),
             };
         }
@@ -297,65 +308,67 @@ impl CaseName {
             .iter()
             .filter(|axis| axis.values.len() > 1 || is_searched(axis))
         {
-            settings.push(SettingName::new(axis, axis.indices[position], case));
+            settings.push(SettingLabel::new(axis, axis.indices[position], case));
         }
         CaseName {
-            text: settings.iter().map(SettingName::text).join(", "),
+            text: settings.iter().map(SettingLabel::text).join(", "),
             settings,
         }
     }
 
     /// Its setting, if it has only one and that is a number.
-    fn only_number(&self) -> Option<&SettingName> {
-        let only = self.settings.iter().exactly_one().ok()?;
-        only.number.and(Some(only))
+    fn sole_numeric_setting(&self) -> Option<&SettingLabel> {
+        let setting = self.settings.iter().exactly_one().ok()?;
+        setting.number.and(Some(setting))
     }
 }
 
-impl SettingName {
+impl SettingLabel {
     /// The words around the value.
     fn name(&self) -> String {
-        let before = self.before.trim_end_matches(['=', ' ']);
-        format!("{before}{}", self.after).trim().to_owned()
+        let prefix = self.prefix.trim_end_matches(['=', ' ']);
+        format!("{prefix}{}", self.suffix).trim().to_owned()
     }
 
     fn text(&self) -> String {
-        format!("{}{}{}", self.before, self.value, self.after)
+        format!("{}{}{}", self.prefix, self.value, self.suffix)
     }
 
     /// The name of the value that `axis` has at `index`.
-    fn new(axis: &SweepAxis, index: usize, case: &Case) -> SettingName {
+    fn new(axis: &SweepAxis, index: usize, case: &Case) -> SettingLabel {
         let in_base_unit = axis.numbers.get(index).copied();
-        let total = |rate: fn(&Stream) -> f64, after| SettingName {
-            before: String::new(),
-            value: number(regular_rate(case, rate)),
-            after,
+        let total = |rate: fn(&TrafficStream) -> f64, suffix| SettingLabel {
+            prefix: String::new(),
+            value: number(baseline_rate(case, rate)),
+            suffix,
             number: in_base_unit,
         };
 
         // Arrivals may be given for each location, but the reader thinks of all traffic.
         let is_client_rate = axis.unit == "1/s" && axis.path.starts_with("client.");
-        let before = match last_key(axis) {
-            "reads" if is_client_rate => return total(Stream::reads_per_second, " reads/s"),
-            "writes" if is_client_rate => return total(Stream::writes_per_second, " writes/s"),
+        let prefix = match last_key(axis) {
+            "reads" if is_client_rate => return total(TrafficStream::reads_per_second, " reads/s"),
+            "writes" if is_client_rate => {
+                return total(TrafficStream::writes_per_second, " writes/s");
+            }
             _ if is_client_rate && axis.path.split('.').rev().nth(1) == Some("arrivals") => {
                 return total(|stream| stream.per_second, " operations/s");
             }
             "replicas" => {
-                return SettingName {
-                    before: String::new(),
+                return SettingLabel {
+                    prefix: String::new(),
                     value: replica_locations(case).map(city).unique().join(", "),
-                    after: "",
+                    suffix: "",
                     number: None,
                 };
             }
-            _ => words_before_value(&axis.name),
+            _ => value_prefix(&axis.name),
         };
 
-        SettingName {
-            before,
+        SettingLabel {
+            prefix,
             value: with_space_before_unit(&escape(&axis.values[index])),
-            after: "",
+            suffix: "",
             number: in_base_unit,
         }
     }
@@ -364,7 +377,7 @@ impl SettingName {
 /// `Workers KV, TTL 30 s` for the label `workers-kv ttl=30s`, and likewise for other variants.
 pub(super) fn series_name(scenario: &Scenario, label: &str) -> String {
     // A variant can have the name of a preset without using it.
-    let preset_named = |name: &str| {
+    let find_preset = |name: &str| {
         let mut presets = scenario
             .inputs
             .iter()
@@ -375,17 +388,19 @@ pub(super) fn series_name(scenario: &Scenario, label: &str) -> String {
     let mut parts = Vec::new();
     for (position, word) in label.split(' ').enumerate() {
         parts.push(match word.split_once('=') {
-            Some((key, value)) => words_before_value(key) + &with_space_before_unit(&escape(value)),
+            Some((key, value)) => value_prefix(key) + &with_space_before_unit(&escape(value)),
             None if position > 0 => return escape(label),
-            None => preset_named(word).map_or_else(|| escape(word), |it| it.title.to_owned()),
+            None => {
+                find_preset(word).map_or_else(|| escape(word), |preset| preset.title.to_owned())
+            }
         });
     }
     parts.join(", ")
 }
 
 /// The label of a row. That of an `any_of` stands for all its cases, so it names no lost location.
-fn label_of(scenario: &Scenario, position: usize) -> &str {
-    match scenario.any_of_at(position) {
+fn row_label(scenario: &Scenario, position: usize) -> &str {
+    match scenario.any_of_group(position) {
         Some(group) => &group.label,
         None => &scenario.cases[position].label,
     }
@@ -393,9 +408,7 @@ fn label_of(scenario: &Scenario, position: usize) -> &str {
 
 /// The words for the last key of a setting, such as `TTL`.
 pub(super) fn setting_name(key: &str) -> String {
-    words_before_value(key)
-        .trim_end_matches(['=', ' '])
-        .to_owned()
+    value_prefix(key).trim_end_matches(['=', ' ']).to_owned()
 }
 
 fn last_key(axis: &SweepAxis) -> &str {
@@ -403,7 +416,7 @@ fn last_key(axis: &SweepAxis) -> &str {
 }
 
 /// The words for the name of an axis, which is the end of its key or a name of the user.
-fn words_before_value(name: &str) -> String {
+fn value_prefix(name: &str) -> String {
     if ["n", "r", "w"].contains(&name) {
         return format!("{}=", name.to_uppercase());
     }

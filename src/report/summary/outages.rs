@@ -7,29 +7,29 @@ use edgelag_base::LocationIx;
 use edgelag_base::words::pluralize;
 use edgelag_experiment::{CaseResults, Downtime, MetricValue, Outage, has_gap};
 use edgelag_model::case::{
-    Case, Coverage, IncidentKind, MetricKey, MetricName, MetricSelector, OpLabel, Period,
+    Case, IncidentKind, MetricKey, MetricName, MetricSelector, OpLabel, TimeCoverage, TimeFilter,
 };
 use edgelag_model::workload::OpKind;
 
-use super::labels::short;
-use super::sheet::{Role, Series};
+use super::labels::short_name;
+use super::matrix::{MetricRole, Series};
 use super::text::list;
 use super::{DecidedRun, MAX_LINES};
 use crate::text::format::capitalized;
 use crate::text::numbers::{amount, number, percent};
 
 /// From this fraction of disrupted requests, an outage is total instead of partial.
-const TOTAL_OUTAGE: f64 = 0.9;
+const TOTAL_OUTAGE_FRACTION: f64 = 0.9;
 
 /// The longest downtime also describes the locations that may have this fraction of it.
-const HARDEST_HIT: f64 = 0.8;
+const HARDEST_HIT_FRACTION: f64 = 0.8;
 
 /// A sentence counts more locations than this instead of naming them.
 const MAX_NAMED_LOCATIONS: usize = 3;
 
 /// The summary lines about a run's incidents.
 #[derive(Default)]
-pub(super) struct Damage {
+pub(super) struct IncidentSummary {
     /// The worst downtime and the worst data loss, if there is any.
     pub(super) headlines: Vec<String>,
     /// The milder outages and what went well, for when the summary has room.
@@ -37,8 +37,8 @@ pub(super) struct Damage {
     has_downtime: bool,
 }
 
-impl Damage {
-    pub(super) fn new(run: &DecidedRun) -> Damage {
+impl IncidentSummary {
+    pub(super) fn new(run: &DecidedRun) -> IncidentSummary {
         // Once an objective has chosen, the other cases no longer matter.
         let chosen = &run.decision.chosen;
         let cases = (0..run.decision.candidates.len())
@@ -63,11 +63,11 @@ impl Damage {
         let mut details = Vec::new();
         while !ranked.is_empty() && (has_downtime || has_fault) {
             let worst = ranked.remove(0);
-            let alike = ranked
+            let similar = ranked
                 .extract_if(.., |other| other.resembles(&worst))
                 .map(|other| other.case);
-            let group = alike.chain([worst.case]).sorted().collect_vec();
-            details.push(for_cases(run, &group, &worst.sentence(run)));
+            let group = similar.chain([worst.case]).sorted().collect_vec();
+            details.push(prefix_with_cases(run, &group, &worst.sentence(run)));
         }
         // With many different outages, the worst and the mildest give the range.
         if details.len() > MAX_LINES {
@@ -79,7 +79,7 @@ impl Damage {
             && !has_downtime
             && run.candidate(case).case().has_queues()
         {
-            headlines.extend(cold_start_latency(run, case));
+            headlines.extend(describe_cold_start(run, case));
         }
         let loses_writes = cases.iter().any(|&case| {
             run.candidate(case)
@@ -87,11 +87,11 @@ impl Damage {
                 .is_ok_and(|lost| lost.value() > 0.0)
         });
         if loses_writes {
-            headlines.extend(data_loss(run, &cases));
+            headlines.extend(describe_data_loss(run, &cases));
         } else {
-            details.extend(data_loss(run, &cases));
+            details.extend(describe_data_loss(run, &cases));
         }
-        Damage {
+        IncidentSummary {
             headlines,
             details,
             has_downtime,
@@ -101,19 +101,19 @@ impl Damage {
     /// Returns true if a line about `series` would repeat these lines.
     pub(super) fn covers(&self, series: &Series) -> bool {
         let metric = series.metric();
-        let is_stated = match metric.name {
+        let is_reported = match metric.name {
             MetricName::Recovery => false,
             MetricName::ErrorRate | MetricName::Throughput => self.has_downtime,
-            _ => metric.coverage() == Coverage::Incident,
+            _ => metric.coverage() == TimeCoverage::Incident,
         };
-        is_stated && matches!(series.role, Role::Default | Role::Harm)
+        is_reported && matches!(series.role, MetricRole::Default | MetricRole::Alert)
     }
 }
 
 /// Says which cases a sentence is about.
-fn for_cases(run: &DecidedRun, cases: &[usize], sentence: &str) -> String {
+fn prefix_with_cases(run: &DecidedRun, cases: &[usize], sentence: &str) -> String {
     match cases.len() {
-        _ if run.is_single() => capitalized(sentence),
+        _ if run.is_single_case() => capitalized(sentence),
         count if count == 1 || count < run.decision.candidates.len() => {
             format!("With {}, {sentence}", run.names.alternatives(cases))
         }
@@ -123,7 +123,7 @@ fn for_cases(run: &DecidedRun, cases: &[usize], sentence: &str) -> String {
 }
 
 /// A cold start has no earlier phase to compare its latency with, so no finding mentions it.
-fn cold_start_latency(run: &DecidedRun, case: usize) -> Option<String> {
+fn describe_cold_start(run: &DecidedRun, case: usize) -> Option<String> {
     let candidate = run.candidate(case);
     let time = candidate.cases[0].summary.cold_start_time?;
     let latency = candidate.value(MetricKey::READ_P99).ok()?;
@@ -135,7 +135,7 @@ fn cold_start_latency(run: &DecidedRun, case: usize) -> Option<String> {
 }
 
 /// Returns `None` unless an incident puts acknowledged writes at risk.
-fn data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
+fn describe_data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
     let metric = MetricKey::LOST_WRITES;
     let values = cases
         .iter()
@@ -155,7 +155,7 @@ fn data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
     let lossless = cases_near(0.0);
     if worst.value() == 0.0 {
         let is_guaranteed = values.iter().all(|(_, value)| value.is_guaranteed);
-        return Some(for_cases(
+        return Some(prefix_with_cases(
             run,
             &lossless,
             if is_guaranteed {
@@ -171,7 +171,7 @@ fn data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
         run.number_text(metric, worst),
         run.qualifiers(&metric.into(), Some(worst))
     );
-    let mut line = for_cases(run, &cases_near(worst.value()), &sentence);
+    let mut line = prefix_with_cases(run, &cases_near(worst.value()), &sentence);
     if worst.value() < 10.0 {
         line += " on average";
     }
@@ -184,7 +184,7 @@ fn data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
 /// The longest read outage and the longest write outage of one case.
 struct CaseOutage {
     case: usize,
-    clauses: Vec<Clause>,
+    clauses: Vec<OutageClause>,
 }
 
 impl CaseOutage {
@@ -200,7 +200,7 @@ impl CaseOutage {
             let (results, outage) = outages
                 .filter(|(_, outage)| outage.op == op && outage.worst.seconds.value > 0.0)
                 .max_by(|(_, a), (_, b)| a.worst.seconds.value.total_cmp(&b.worst.seconds.value))?;
-            Clause::new(
+            OutageClause::new(
                 run,
                 results,
                 outage,
@@ -235,7 +235,9 @@ impl CaseOutage {
     fn severity(&self) -> f64 {
         self.clauses
             .iter()
-            .map(|clause| clause.downtime.value() * clause.disrupted * clause.ops.len() as f64)
+            .map(|clause| {
+                clause.downtime.value() * clause.disrupted_fraction * clause.ops.len() as f64
+            })
             .sum()
     }
 
@@ -254,48 +256,48 @@ impl CaseOutage {
         }
         self.clauses
             .iter()
-            .map(|clause| clause.text(run))
+            .map(|clause| clause.render(run))
             .join("; ")
     }
 }
 
 /// One outage, ready to be worded.
-struct Clause {
+struct OutageClause {
     ops: Vec<OpKind>,
     /// Such as ` in sessions`. Empty if the case has one namespace.
     namespace: String,
     /// Such as ` in Tokyo`.
     locations: String,
     /// The longest downtime at the other locations, in seconds.
-    elsewhere: f64,
+    downtime_elsewhere: f64,
     /// Such as ` during cable-cut`.
     incidents: String,
     downtime: MetricValue,
     /// The fraction of requests that fail or stall at the affected locations.
-    disrupted: f64,
+    disrupted_fraction: f64,
     /// How many of those fail, as a fraction.
-    failing: f64,
+    failed_fraction: f64,
     /// The number of failed requests in the whole incident.
     failures: f64,
     /// False if a permanent fault or an overload would keep an ongoing outage from ever ending.
     can_recover: bool,
 }
 
-impl Clause {
+impl OutageClause {
     fn new(
         run: &DecidedRun,
         results: &CaseResults,
         outage: &Outage,
         is_overloaded: bool,
-    ) -> Option<Clause> {
+    ) -> Option<OutageClause> {
         let case = results.case;
         let namespace = &case.namespaces[outage.namespace].name;
         let is_named = !case.separate_incidents().is_empty();
         let value = |metric: MetricKey| {
             let period = if is_named {
-                Period::during(&outage.incidents[0])
+                TimeFilter::during(&outage.incidents[0])
             } else {
-                Period::Worst
+                TimeFilter::Worst
             };
             results
                 .metrics()
@@ -307,106 +309,117 @@ impl Clause {
                 .ok()
         };
 
-        let reach = Reach::new(outage);
-        let total = |count: fn(&Downtime) -> f64| reach.total(count);
+        let blast_radius = BlastRadius::new(outage);
+        let total = |count: fn(&Downtime) -> f64| blast_radius.total(count);
         let names = outage
             .incidents
             .iter()
-            .map(|name| short(name))
+            .map(|name| short_name(name))
             .collect_vec();
-        let is_one_of_several = is_named && names.len() < case.separate_incidents().len();
+        let has_other_incidents = is_named && names.len() < case.separate_incidents().len();
 
         let disrupted = total(|local| (local.failed + local.stalled) as f64);
-        Some(Clause {
+        Some(OutageClause {
             ops: vec![outage.op],
             namespace: if case.namespaces.len() > 1 {
-                format!(" in {}", short(namespace))
+                format!(" in {}", short_name(namespace))
             } else {
                 String::new()
             },
-            locations: reach.text(run, case),
-            elsewhere: reach.elsewhere,
-            incidents: if is_one_of_several {
+            locations: blast_radius.render(run, case),
+            downtime_elsewhere: blast_radius.downtime_elsewhere,
+            incidents: if has_other_incidents {
                 format!(" during {}", list(&names))
             } else {
                 String::new()
             },
             downtime: value(MetricKey::DOWNTIME)?,
-            disrupted: disrupted / total(|local| local.requests),
+            disrupted_fraction: disrupted / total(|local| local.requests),
             can_recover: !outage.is_permanent && !is_overloaded,
-            failing: total(|local| local.failed as f64) / disrupted,
+            failed_fraction: total(|local| local.failed as f64) / disrupted,
             failures: value(MetricKey::FAILED_REQUESTS)?.value(),
         })
     }
 
-    fn resembles(&self, other: &Clause) -> bool {
+    fn resembles(&self, other: &OutageClause) -> bool {
         self.namespace == other.namespace
             && self.locations == other.locations
             && self.incidents == other.incidents
-            && !has_gap(MetricKey::DOWNTIME, self.elsewhere, other.elsewhere)
-            && self.downtime.is_at_least == other.downtime.is_at_least
+            && !has_gap(
+                MetricKey::DOWNTIME,
+                self.downtime_elsewhere,
+                other.downtime_elsewhere,
+            )
+            && self.downtime.is_lower_bound == other.downtime.is_lower_bound
             && !has_gap(
                 MetricKey::DOWNTIME,
                 self.downtime.value(),
                 other.downtime.value(),
             )
-            && !has_gap(MetricKey::READ_ERROR_RATE, self.disrupted, other.disrupted)
+            && !has_gap(
+                MetricKey::READ_ERROR_RATE,
+                self.disrupted_fraction,
+                other.disrupted_fraction,
+            )
     }
 
     /// Returns text such as `writes are down for 31 s in Tokyo, and 60,000 fail`.
-    fn text(&self, run: &DecidedRun) -> String {
+    fn render(&self, run: &DecidedRun) -> String {
         let requests = self
             .ops
             .iter()
             .map(|op| format!("{}s", op.name()))
             .join(" and ")
             + &self.namespace;
-        let verb = match self.failing {
-            TOTAL_OUTAGE.. => "fail",
+        let verb = match self.failed_fraction {
+            TOTAL_OUTAGE_FRACTION.. => "fail",
             0.0 => "stall",
             _ => "fail or stall",
         };
-        let is_total = self.disrupted >= TOTAL_OUTAGE && self.failing > 0.0;
-        let what = if is_total {
+        let is_total =
+            self.disrupted_fraction >= TOTAL_OUTAGE_FRACTION && self.failed_fraction > 0.0;
+        let impact = if is_total {
             format!("{requests} are down")
         } else {
-            format!("{} of {requests} {verb}", percent(self.disrupted))
+            format!("{} of {requests} {verb}", percent(self.disrupted_fraction))
         };
 
-        let mut circumstances = self.locations.clone();
-        if self.elsewhere > 0.0 {
-            circumstances += &format!(
+        let mut scope = self.locations.clone();
+        if self.downtime_elsewhere > 0.0 {
+            scope += &format!(
                 " and up to {} elsewhere",
-                amount(MetricKey::DOWNTIME, self.elsewhere)
+                amount(MetricKey::DOWNTIME, self.downtime_elsewhere)
             );
         }
-        circumstances += &self.incidents;
+        scope += &self.incidents;
 
         let time = run.number_text(
             MetricKey::DOWNTIME.with_op(OpLabel::Op(self.ops[0])),
             &self.downtime,
         );
         let ending = match number(self.failures.round()) {
-            _ if self.downtime.is_at_least && !self.can_recover => ", and don't recover".to_owned(),
-            _ if self.failures < 1.0 || self.downtime.is_at_least => String::new(),
+            _ if self.downtime.is_lower_bound && !self.can_recover => {
+                ", and don't recover".to_owned()
+            }
+            _ if self.failures < 1.0 || self.downtime.is_lower_bound => String::new(),
             count if is_total => format!(", and {count} fail"),
             count => format!(", causing {}", pluralize(count, "error")),
         };
-        format!("{what} for {time}{circumstances}{ending}")
+        format!("{impact} for {time}{scope}{ending}")
     }
 }
 
 /// The locations that an outage hits hardest.
-struct Reach<'a> {
+struct BlastRadius<'a> {
     outage: &'a Outage,
     /// Empty if traffic is too sparse to time the outage at any single location.
     hardest_hit: Vec<(LocationIx, Downtime)>,
     /// The longest downtime at the other locations, in seconds.
-    elsewhere: f64,
+    downtime_elsewhere: f64,
 }
 
-impl<'a> Reach<'a> {
-    fn new(outage: &'a Outage) -> Reach<'a> {
+impl<'a> BlastRadius<'a> {
+    fn new(outage: &'a Outage) -> BlastRadius<'a> {
         /// Shorter downtime at other locations is left to the tables.
         const MIN_SECONDS: f64 = 3.0;
 
@@ -415,17 +428,18 @@ impl<'a> Reach<'a> {
             .iter()
             .copied()
             .filter(|(_, local)| local.range().0 > 0.0);
-        let (hardest_hit, others): (Vec<_>, Vec<_>) = confirmed
-            .partition(|(_, local)| local.range().1 >= HARDEST_HIT * outage.worst.seconds.value);
-        let elsewhere = others
+        let (hardest_hit, others): (Vec<_>, Vec<_>) = confirmed.partition(|(_, local)| {
+            local.range().1 >= HARDEST_HIT_FRACTION * outage.worst.seconds.value
+        });
+        let downtime_elsewhere = others
             .iter()
             .map(|(_, local)| local.seconds.value)
             .filter(|&seconds| seconds >= MIN_SECONDS)
             .fold(0.0, f64::max);
-        Reach {
+        BlastRadius {
             outage,
             hardest_hit,
-            elsewhere,
+            downtime_elsewhere,
         }
     }
 
@@ -446,24 +460,24 @@ impl<'a> Reach<'a> {
         } = self.outage;
         let is_possible = locations
             .iter()
-            .all(|(_, local)| local.range().1 >= HARDEST_HIT * worst.seconds.value);
+            .all(|(_, local)| local.range().1 >= HARDEST_HIT_FRACTION * worst.seconds.value);
         let is_total =
-            (combined.failed + combined.stalled) as f64 > TOTAL_OUTAGE * combined.requests;
+            (combined.failed + combined.stalled) as f64 > TOTAL_OUTAGE_FRACTION * combined.requests;
         self.hardest_hit.len() == locations.len() || (is_possible && is_total)
     }
 
-    fn text(&self, run: &DecidedRun, case: &Case) -> String {
-        let all = self.outage.locations.len();
+    fn render(&self, run: &DecidedRun, case: &Case) -> String {
+        let location_count = self.outage.locations.len();
         let names = self
             .hardest_hit
             .iter()
-            .map(|(at, _)| run.names.location(&case.locations[*at].name));
+            .map(|(location, _)| run.names.location(&case.locations[*location].name));
         match names.len() {
-            _ if all == 1 => String::new(),
+            _ if location_count == 1 => String::new(),
             _ if self.is_everywhere() => " everywhere".to_owned(),
             0 => String::new(),
             1..=MAX_NAMED_LOCATIONS => format!(" in {}", list(&names.collect_vec())),
-            count => format!(" in {count} of {all} locations"),
+            count => format!(" in {count} of {location_count} locations"),
         }
     }
 }

@@ -16,7 +16,7 @@ pub(super) fn omits_time(case: &Case) -> bool {
 
 /// Describes the sample, such as `210,000 keys sampled over 9 min of each trial`. Returns `None` if
 /// no case is sampled.
-pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
+pub fn describe_sample(cases: &[&Case]) -> Option<String> {
     let mut keys = Vec::new();
     let mut seconds = Vec::new();
     let mut omits_keys = false;
@@ -33,14 +33,14 @@ pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
     let most = number(*most);
     let shortest = rough_time(*shortest);
     let longest = rough_time(*longest);
-    let some_keys = format!("{} keys sampled", range(&fewest, &most));
-    let some_time = format!("{} of each trial", range(&shortest, &longest));
+    let key_phrase = format!("{} keys sampled", range(&fewest, &most));
+    let time_phrase = format!("{} of each trial", range(&shortest, &longest));
 
     let omits_time = cases.iter().any(|case| omits_time(case));
     let mut text = match (omits_keys, omits_time) {
-        (true, true) => format!("{some_keys} over {some_time}"),
-        (true, false) => some_keys,
-        (false, true) => format!("{some_time} sampled"),
+        (true, true) => format!("{key_phrase} over {time_phrase}"),
+        (true, false) => key_phrase,
+        (false, true) => format!("{time_phrase} sampled"),
         (false, false) => "reads of hot keys sampled".to_owned(),
     };
     if keys.len() < cases.len() {

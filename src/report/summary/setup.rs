@@ -9,10 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::words::pluralize;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
-use edgelag_experiment::{Candidate, Scale};
+use edgelag_experiment::{Candidate, UnitScale};
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{
-    Case, Flow, FlowStep, Incident, IncidentKind, MetricKey, Namespace, Stream, Timing, Unit,
+    Case, Flow, FlowStep, Incident, IncidentKind, IncidentTiming, MetricKey, Namespace,
+    TrafficStream, Unit,
 };
 use edgelag_model::faults::{FaultEffect, FaultKind};
 use edgelag_model::price::{CostItem, Price};
@@ -24,8 +25,8 @@ use edgelag_scenario::SystemValue;
 use edgelag_scenario::text::escape;
 
 use super::DecidedRun;
-use super::names::{arriving_clients, clients, policy_name, regular_rate};
-use super::sample::sample_in_words;
+use super::names::{arriving_clients, baseline_rate, declared_clients, policy_name};
+use super::sample::describe_sample;
 use super::text::{list, list_with};
 use crate::text::names::city;
 use crate::text::numbers::{amount, exact_time, number, percent, range, with_separators};
@@ -37,69 +38,82 @@ const MAX_ITEMS: usize = 4;
 
 /// One line of the setup.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Fact {
+pub struct SetupLine {
     /// One word, such as `Traffic`.
     pub label: String,
     /// The rest of the line.
     pub text: String,
 }
 
-impl Fact {
+impl SetupLine {
     /// Stands between the phrases of a text.
     pub(crate) const SEPARATOR: &str = " · ";
 
     /// A line that begins with `label`.
-    pub fn new(label: &str, text: String) -> Fact {
-        Fact {
+    pub fn new(label: &str, text: String) -> SetupLine {
+        SetupLine {
             label: label.to_owned(),
             text,
         }
     }
 }
 
-pub(super) fn facts(run: &DecidedRun) -> Vec<Fact> {
+pub(super) fn setup_lines(run: &DecidedRun) -> Vec<SetupLine> {
     let candidates = &run.decision.candidates;
     if candidates.is_empty() {
         return Vec::new();
     }
 
-    let joined = |phrases: Vec<String>| vec![phrases.join(Fact::SEPARATOR)];
-    let lines = [
+    let joined = |phrases: Vec<String>| vec![phrases.join(SetupLine::SEPARATOR)];
+    let sections = [
         ("System", systems(run)),
         (
             "Traffic",
-            joined(common_to(candidates, |it| traffic(it.case()))),
+            joined(common_phrases(candidates, |candidate| {
+                traffic(candidate.case())
+            })),
         ),
-        ("Flow", at_most_few(flows(candidates))),
-        ("Fault", in_all_cases(candidates, faults)),
-        ("Peak", in_all_cases(candidates, |it| peaks(it.case()))),
+        ("Flow", truncate_lines(flows(candidates))),
+        ("Fault", common_lines(candidates, faults)),
+        (
+            "Peak",
+            common_lines(candidates, |candidate| peaks(candidate.case())),
+        ),
         ("Assumed", joined(assumptions(run))),
         ("Run", joined(trials(run))),
     ];
 
-    let mut facts = Vec::new();
-    for (label, texts) in lines {
+    let mut lines = Vec::new();
+    for (label, texts) in sections {
         let texts = texts.into_iter().filter(|text| !text.is_empty());
-        facts.extend(texts.map(|text| Fact::new(label, text)));
+        lines.extend(texts.map(|text| SetupLine::new(label, text)));
     }
-    facts
+    lines
 }
 
 /// The system and the traffic of a case without results.
-pub(crate) fn facts_of_case(case: &Case) -> Vec<Fact> {
+pub(crate) fn setup_lines_for_case(case: &Case) -> Vec<SetupLine> {
     let systems = case.namespace_indices().map(|index| {
         let name = escape(&case.namespaces[index].name);
-        format!("{name}: {}", store(case, index).join(Fact::SEPARATOR))
+        format!(
+            "{name}: {}",
+            describe_store(case, index).join(SetupLine::SEPARATOR)
+        )
     });
 
-    let systems = at_most_few(systems.collect()).into_iter();
-    let mut facts = systems.map(|it| Fact::new("System", it)).collect_vec();
-    facts.push(Fact::new("Traffic", traffic(case).join(Fact::SEPARATOR)));
-    facts
+    let systems = truncate_lines(systems.collect()).into_iter();
+    let mut lines = systems
+        .map(|text| SetupLine::new("System", text))
+        .collect_vec();
+    lines.push(SetupLine::new(
+        "Traffic",
+        traffic(case).join(SetupLine::SEPARATOR),
+    ));
+    lines
 }
 
 /// The intervals cover only chance, so the reader has to learn the error of the network model.
-pub(super) fn accuracy(cases: &[&Case]) -> Option<String> {
+pub(super) fn accuracy_caveat(cases: &[&Case]) -> Option<String> {
     let profile = cases.first()?.network.profile_in_use()?;
     let Some(accuracy) = profile.accuracy() else {
         return Some("Round trips are computed from distances, not measured.".to_owned());
@@ -113,7 +127,7 @@ pub(super) fn accuracy(cases: &[&Case]) -> Option<String> {
 }
 
 /// The phrases that hold for all cases.
-fn common_to(
+fn common_phrases(
     candidates: &[Candidate],
     describe: impl Fn(&Candidate) -> Vec<String>,
 ) -> Vec<String> {
@@ -126,18 +140,18 @@ fn common_to(
 }
 
 /// The lines that all cases have, and a remark if some have others.
-fn in_all_cases(candidates: &[Candidate], describe: fn(&Candidate) -> Vec<String>) -> Vec<String> {
-    let common = common_to(candidates, describe);
+fn common_lines(candidates: &[Candidate], describe: fn(&Candidate) -> Vec<String>) -> Vec<String> {
+    let common = common_phrases(candidates, describe);
     let has_others = candidates
         .iter()
-        .any(|it| describe(it).len() > common.len());
+        .any(|candidate| describe(candidate).len() > common.len());
 
-    let mut lines = at_most_few(common);
+    let mut lines = truncate_lines(common);
     lines.extend(has_others.then(|| "differs between the cases".to_owned()));
     lines
 }
 
-fn at_most_few(mut lines: Vec<String>) -> Vec<String> {
+fn truncate_lines(mut lines: Vec<String>) -> Vec<String> {
     if lines.len() > MAX_ITEMS {
         let more = lines.len() - (MAX_ITEMS - 1);
         lines.truncate(MAX_ITEMS - 1);
@@ -154,12 +168,12 @@ fn systems(run: &DecidedRun) -> Vec<String> {
     let mut lines = Vec::new();
     for (position, namespace) in namespaces.iter().enumerate() {
         let index = NamespaceIx::from_position(position);
-        let mut phrases = common_to(candidates, |candidate| {
+        let mut phrases = common_phrases(candidates, |candidate| {
             let case = candidate.case();
             if case
                 .namespaces
                 .get(position)
-                .is_none_or(|it| it.name != namespace.name)
+                .is_none_or(|other| other.name != namespace.name)
             {
                 return Vec::new();
             }
@@ -167,27 +181,30 @@ fn systems(run: &DecidedRun) -> Vec<String> {
                 .presets
                 .get(&namespace.name);
             let title = preset.map(|preset| preset.title.to_owned());
-            title.into_iter().chain(store(case, index)).collect()
+            title
+                .into_iter()
+                .chain(describe_store(case, index))
+                .collect()
         });
 
         // Latencies compare only as far as the locations do.
-        if !phrases.iter().any(|it| it.starts_with(STORED_IN)) {
+        if !phrases.iter().any(|phrase| phrase.starts_with(STORED_IN)) {
             phrases.push("replica locations differ between the cases".to_owned());
         }
-        let text = phrases.join(Fact::SEPARATOR);
+        let text = phrases.join(SetupLine::SEPARATOR);
         lines.push(match namespaces.len() {
             1 => text,
             _ => format!("{}: {text}", escape(&namespace.name)),
         });
     }
-    at_most_few(lines)
+    truncate_lines(lines)
 }
 
 const STORED_IN: &str = "stored in";
 
 /// The policy with the location of its leader, such as `primary in Singapore`.
-pub(super) fn policy_in_words(case: &Case, namespace: &Namespace) -> String {
-    let policy = policy(namespace);
+pub(super) fn describe_policy(case: &Case, namespace: &Namespace) -> String {
+    let policy = policy_label(namespace);
     let Some(leader) = namespace.policy.initial_leader() else {
         return policy;
     };
@@ -200,7 +217,7 @@ pub(super) fn policy_in_words(case: &Case, namespace: &Namespace) -> String {
     }
 }
 
-fn policy(namespace: &Namespace) -> String {
+fn policy_label(namespace: &Namespace) -> String {
     let mut policy = policy_name(namespace).to_owned();
     if let PolicyKind::Quorum(quorum) = namespace.policy.kind()
         && namespace.placement.count() > 1
@@ -211,14 +228,14 @@ fn policy(namespace: &Namespace) -> String {
     policy
 }
 
-fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
+fn describe_store(case: &Case, index: NamespaceIx) -> Vec<String> {
     let namespace = &case.namespaces[index];
     let placement = &namespace.placement;
     let nodes = placement
         .replicas()
-        .map(|it| placement.location_of(it))
+        .map(|replica| placement.enclosing_location(replica))
         .counts();
-    let names = locations(case, nodes.keys().copied())
+    let names = location_names(case, nodes.keys().copied())
         .into_iter()
         .zip(nodes.values());
     let names = names.map(|(name, &count)| match count {
@@ -227,20 +244,24 @@ fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
     });
     let names = names.sorted().collect_vec();
     let mut phrases = vec![
-        policy(namespace),
+        policy_label(namespace),
         format!("{STORED_IN} {}", list_or_count(&names)),
     ];
 
     for tier in Tier::ALL {
-        phrases.extend(namespace.tier(tier).map(|rules| cache(tier, rules)));
+        phrases.extend(
+            namespace
+                .tier(tier)
+                .map(|rules| describe_cache(tier, rules)),
+        );
     }
     phrases.extend((case.starts_cold && namespace.has_caches()).then(|| "cold start".to_owned()));
-    phrases.extend(servers(case, index));
+    phrases.extend(concurrency_limits(case, index));
     phrases
 }
 
 /// Such as `edge cache: TTL 10 s, purges, coalescing`.
-fn cache(tier: Tier, spec: &TierSpec) -> String {
+fn describe_cache(tier: Tier, spec: &TierSpec) -> String {
     let coalescing = if spec.coalesce {
         "coalescing"
     } else {
@@ -266,11 +287,11 @@ pub(super) fn cache_rules(spec: &TierSpec) -> String {
     );
     rules.extend(
         spec.sliding_ttl
-            .map(|it| format!("sliding TTL {}", time(it))),
+            .map(|ttl| format!("sliding TTL {}", time(ttl))),
     );
     rules.extend(
         spec.refresh_every
-            .map(|it| format!("refresh every {}", time(it))),
+            .map(|interval| format!("refresh every {}", time(interval))),
     );
     if rules.is_empty() {
         rules.push("no TTL".to_owned());
@@ -286,11 +307,11 @@ pub(super) fn cache_rules(spec: &TierSpec) -> String {
 }
 
 /// A phrase for each kind of pool that has a limited number of servers.
-fn servers(case: &Case, index: NamespaceIx) -> Vec<String> {
+fn concurrency_limits(case: &Case, index: NamespaceIx) -> Vec<String> {
     let mut counts: IndexMap<(&str, u32), Vec<u32>> = IndexMap::new();
-    for station in case.stations.iter().filter(|it| it.serves(index)) {
+    for station in case.stations.iter().filter(|station| station.serves(index)) {
         let owner = match station.owner {
-            StationOwner::Site => "location",
+            StationOwner::Location => "location",
             StationOwner::Namespace(_, ServerRole::Replicas) => "replica",
             StationOwner::Namespace(_, ServerRole::Edge) => "edge cache",
             StationOwner::Namespace(_, ServerRole::Upper) => "upper cache",
@@ -302,8 +323,8 @@ fn servers(case: &Case, index: NamespaceIx) -> Vec<String> {
     }
 
     let phrase = |((owner, machines), counts): ((&str, u32), Vec<u32>)| {
-        let (fewest, most) = counts.into_iter().minmax().into_option()?;
-        let count = range(&fewest.to_string(), &most.to_string());
+        let (min, max) = counts.into_iter().minmax().into_option()?;
+        let count = range(&min.to_string(), &max.to_string());
         Some(match machines {
             1 => format!("concurrency {count} per {owner}"),
             _ => format!("{machines} machines per {owner}, each with concurrency {count}"),
@@ -319,36 +340,39 @@ fn traffic(case: &Case) -> Vec<String> {
     if case.closed_loop_clients().next().is_some() {
         phrases.push("closed-loop clients".to_owned());
     } else {
-        phrases.push(rate(regular_rate(case, Stream::reads_per_second), "read"));
+        phrases.push(format_rate(
+            baseline_rate(case, TrafficStream::reads_per_second),
+            "read",
+        ));
         phrases.extend(writes(case));
     }
 
-    let users = arriving_clients(case).flat_map(|it| it.at.iter().copied());
+    let users = arriving_clients(case).flat_map(|group| group.at.iter().copied());
     phrases.push(format!(
         "from {}",
-        list_or_count(&locations(case, users.unique()))
+        list_or_count(&location_names(case, users.unique()))
     ));
-    phrases.push(keys(case));
+    phrases.push(describe_keys(case));
 
-    let mut streams = arriving_clients(case).flat_map(|it| &it.streams);
-    if streams.any(|stream| stream.process.follows_day()) {
+    let mut streams = arriving_clients(case).flat_map(|group| &group.streams);
+    if streams.any(|stream| stream.process.has_daily_cycle()) {
         phrases.push("follows the time of day".to_owned());
     }
     // The intervals then do not cover the variation of the traffic.
-    if arriving_clients(case).all(|it| it.trace.is_some()) {
+    if arriving_clients(case).all(|group| group.trace.is_some()) {
         phrases.push("the same trace in each trial".to_owned());
     }
     phrases
 }
 
 fn writes(case: &Case) -> Vec<String> {
-    let on_miss = case
-        .populations
+    let miss_fillers = case
+        .client_groups
         .iter()
-        .filter(|it| it.fills_misses_of.is_some());
-    let expiries = on_miss
-        .filter_map(|it| it.expires.as_ref())
-        .map(|it| it.median().as_secs_f64());
+        .filter(|group| group.fills_misses_for.is_some());
+    let expiries = miss_fillers
+        .filter_map(|group| group.expires.as_ref())
+        .map(|expiry| expiry.median().as_secs_f64());
     let mut phrases: Vec<String> = expiries
         .map(|seconds| {
             format!(
@@ -359,31 +383,31 @@ fn writes(case: &Case) -> Vec<String> {
         .unique()
         .collect();
 
-    let per_second = regular_rate(case, Stream::writes_per_second);
+    let per_second = baseline_rate(case, TrafficStream::writes_per_second);
     if per_second > 0.0 || phrases.is_empty() {
-        phrases.insert(0, rate(per_second, "write"));
+        phrases.insert(0, format_rate(per_second, "write"));
     }
     phrases
 }
 
 /// In the shortest unit of time in which something happens at least about once.
-pub(super) fn rate(per_second: f64, noun: &str) -> String {
+pub(super) fn format_rate(per_second: f64, noun: &str) -> String {
     if per_second == 0.0 {
         return format!("no {noun}s");
     }
-    let scale = Scale::for_value(Unit::PerSecond, per_second);
+    let scale = UnitScale::for_value(Unit::PerSecond, per_second);
     pluralize(number(per_second / scale.size), noun) + scale.suffix
 }
 
 /// Describes the number of keys and the skew of their reads.
-fn keys(case: &Case) -> String {
+fn describe_keys(case: &Case) -> String {
     let count = pluralize(with_separators(case.declared_keys() as f64), "key");
     if case.declared_keys() == 1 {
         return count;
     }
 
-    let readers =
-        clients(case).filter(|clients| clients.reads_per_second() > 0.0 && clients.trace.is_none());
+    let readers = declared_clients(case)
+        .filter(|clients| clients.reads_per_second() > 0.0 && clients.trace.is_none());
     let skews = readers.map(|clients| {
         match clients
             .read_keys
@@ -410,36 +434,36 @@ fn keys(case: &Case) -> String {
 fn flows(candidates: &[Candidate]) -> Vec<String> {
     let mut lines = Vec::new();
     for flow in &candidates[0].case().flows {
-        let forms = common_to(candidates, |candidate| {
+        let descriptions = common_phrases(candidates, |candidate| {
             let case = candidate.case();
-            let same = case.flows.iter().find(|other| other.name == flow.name);
-            same.map_or_else(Vec::new, |same| forms_of_flow(case, same))
+            let counterpart = case.flows.iter().find(|other| other.name == flow.name);
+            counterpart.map_or_else(Vec::new, |counterpart| flow_descriptions(case, counterpart))
         });
-        let form = forms
+        let description = descriptions
             .first()
             .map_or("differs between the cases", String::as_str);
-        lines.push(format!("{}: {form}", escape(&flow.name)));
+        lines.push(format!("{}: {description}", escape(&flow.name)));
     }
     lines
 }
 
 /// The steps of a flow with their details, and without them.
-fn forms_of_flow(case: &Case, flow: &Flow) -> Vec<String> {
+fn flow_descriptions(case: &Case, flow: &Flow) -> Vec<String> {
     let steps = |describe: fn(&Case, &FlowStep) -> String| {
         flow.steps
             .iter()
             .map(|step| describe(case, step))
             .join(", then ")
     };
-    let users = &case.populations[flow.steps[0].population].at;
-    let origin = list_or_count(&locations(case, users.iter().copied()));
+    let users = &case.client_groups[flow.steps[0].client_group].at;
+    let origin = list_or_count(&location_names(case, users.iter().copied()));
     vec![
-        format!("from {origin}, {}", steps(step_with_details)),
-        steps(bare_step),
+        format!("from {origin}, {}", steps(describe_step)),
+        steps(step_label),
     ]
 }
 
-fn bare_step(case: &Case, step: &FlowStep) -> String {
+fn step_label(case: &Case, step: &FlowStep) -> String {
     let key = step
         .key_name
         .as_ref()
@@ -448,62 +472,70 @@ fn bare_step(case: &Case, step: &FlowStep) -> String {
 }
 
 /// Such as `read db in Tokyo after 200 ms (3 retries)`.
-fn step_with_details(case: &Case, step: &FlowStep) -> String {
+fn describe_step(case: &Case, step: &FlowStep) -> String {
     let time = |span: Duration| exact_time(span.as_secs_f64());
 
-    let mut text = bare_step(case, step);
+    let mut text = step_label(case, step);
     if !step.at.is_empty() {
-        let names = locations(case, step.at.iter().copied());
+        let names = location_names(case, step.at.iter().copied());
         text += &match &names[..] {
             [only] => format!(" in {only}"),
             _ => format!(" in one of {} locations", step.at.len()),
         };
     }
     if let Some(after) = &step.after {
-        text += &match (after.least(), after.most()) {
-            (least, most) if least == most => format!(" after {}", time(most)),
+        text += &match (after.min(), after.max()) {
+            (min, max) if min == max => format!(" after {}", time(max)),
             (_, Duration::MAX) => {
                 let median = amount(MetricKey::FLOW_P50, after.median().as_secs_f64());
                 format!(" after a random time (median {median})")
             }
-            (least, most) => format!(" after {} to {}", time(least), time(most)),
+            (min, max) => format!(" after {} to {}", time(min), time(max)),
         };
     }
 
-    let mut remarks = Vec::new();
+    let mut details = Vec::new();
     if step.keys > 1 {
-        remarks.push(format!("{} keys", step.keys));
+        details.push(format!("{} keys", step.keys));
     }
     if let Some(requirement) = step.requirement {
         let keep = requirement.keep.filter(|&keep| keep > Duration::ZERO);
-        remarks.extend(keep.map(|keep| format!("old versions kept for {}", time(keep))));
+        details.extend(keep.map(|keep| format!("old versions kept for {}", time(keep))));
         if requirement.by_version {
-            remarks.push("by version".to_owned());
+            details.push("by version".to_owned());
         }
     }
-    remarks.extend(step.retries.map(|rule| match rule.retries {
+    details.extend(step.retries.map(|rule| match rule.retries {
         1 => "1 retry".to_owned(),
         count => format!("{count} retries"),
     }));
-    remarks.extend(step.fallback.map(|fallback| match fallback {
+    details.extend(step.fallback.map(|fallback| match fallback {
         StrongRead::Primary => "falls back to the primary".to_owned(),
         StrongRead::Quorum => "falls back to a quorum".to_owned(),
     }));
 
-    if remarks.is_empty() {
+    if details.is_empty() {
         return text;
     }
-    format!("{text} ({})", remarks.join(", "))
+    format!("{text} ({})", details.join(", "))
 }
 
 /// A line for each fault. With `any_of`, it names each location that is lost in turn.
 fn faults(candidate: &Candidate) -> Vec<String> {
     let mut targets: IndexMap<(String, FaultKind, String), Vec<String>> = IndexMap::new();
-    for results in candidate.cases.iter().sorted_by_key(|it| it.position) {
+    for results in candidate
+        .cases
+        .iter()
+        .sorted_by_key(|results| results.position)
+    {
         let case = results.case;
         for incident in case.incidents() {
             if let IncidentKind::Fault(kind) = incident.kind {
-                let key = (escape(&incident.name), kind, when(case, &incident));
+                let key = (
+                    escape(&incident.name),
+                    kind,
+                    describe_timing(case, &incident),
+                );
                 let target = fault_target(case, &incident);
                 targets.entry(key).or_default().push(target);
             }
@@ -511,15 +543,15 @@ fn faults(candidate: &Candidate) -> Vec<String> {
     }
 
     let mut lines = Vec::new();
-    for ((name, kind, when), targets) in targets {
+    for ((name, kind, timing), targets) in targets {
         let targets = targets.into_iter().unique().collect_vec();
         let rule = if targets.len() > 1 {
             "; the worst counts"
         } else {
             ""
         };
-        let what = fault_words(kind, &list_with(&targets, "or"));
-        lines.push(format!("{name}: {what} {when}{rule}"));
+        let description = format_fault(kind, &list_with(&targets, "or"));
+        lines.push(format!("{name}: {description} {timing}{rule}"));
     }
     lines
 }
@@ -528,17 +560,21 @@ fn peaks(case: &Case) -> Vec<String> {
     let incidents = case.incidents();
     let peaks = incidents.iter().filter(|incident| incident.kind.is_peak());
     let texts = peaks.map(|peak| {
-        let of_all_traffic = case.peaks.iter().find(|known| known.name == peak.name);
-        let size = match of_all_traffic {
-            Some(known) if peak.kind == IncidentKind::Peak => {
-                format!("{}× the traffic", number(known.factor))
+        let global_peak = case.peaks.iter().find(|spec| spec.name == peak.name);
+        let size = match global_peak {
+            Some(spec) if peak.kind == IncidentKind::Peak => {
+                format!("{}× the traffic", number(spec.factor))
             }
             _ if peak.kind == IncidentKind::FlashCrowd => {
                 format!("{} more reads/s", number(added_rate(case, peak)))
             }
             _ => format!("bursts of {} operations/s", number(added_rate(case, peak))),
         };
-        format!("{}: {size} {}", escape(&peak.name), when(case, peak))
+        format!(
+            "{}: {size} {}",
+            escape(&peak.name),
+            describe_timing(case, peak)
+        )
     });
     texts.unique().collect()
 }
@@ -546,11 +582,11 @@ fn peaks(case: &Case) -> Vec<String> {
 /// The operations per second at the height of a flash crowd or a burst, in all locations together.
 fn added_rate(case: &Case, peak: &Incident) -> f64 {
     let mut total = 0.0;
-    for population in clients(case) {
-        for stream in &population.streams {
+    for client_group in declared_clients(case) {
+        for stream in &client_group.streams {
             let name = match &stream.crowd {
                 Some(crowd) => &crowd.name,
-                None => &population.name,
+                None => &client_group.name,
             };
             if let ArrivalProcess::Pulses { rate, .. } = stream.process
                 && *name == peak.name
@@ -563,30 +599,33 @@ fn added_rate(case: &Case, peak: &Incident) -> f64 {
 }
 
 /// Such as `Singapore and Tokyo partitioned`.
-pub(super) fn fault_in_words(case: &Case, fault: &Incident, kind: FaultKind) -> String {
-    fault_words(kind, &fault_target(case, fault))
+pub(super) fn describe_fault(case: &Case, fault: &Incident, kind: FaultKind) -> String {
+    format_fault(kind, &fault_target(case, fault))
 }
 
 /// Such as `Singapore and Tokyo`, or `cache in Tokyo`.
 fn fault_target(case: &Case, incident: &Incident) -> String {
-    let mut faults = case.faults.iter().filter(|it| it.name == incident.name);
-    let is_of_caches = faults.any(|it| {
+    let mut faults = case
+        .faults
+        .iter()
+        .filter(|fault| fault.name == incident.name);
+    let is_cache_only = faults.any(|fault| {
         matches!(
-            it.effect,
+            fault.effect,
             FaultEffect::Site {
                 caches_only: true,
                 ..
             }
         )
     });
-    let component = if is_of_caches { "cache in " } else { "" };
+    let component = if is_cache_only { "cache in " } else { "" };
     format!(
         "{component}{}",
         list_or_count(&fault_locations(case, incident))
     )
 }
 
-fn fault_words(kind: FaultKind, locations: &str) -> String {
+fn format_fault(kind: FaultKind, locations: &str) -> String {
     match kind {
         FaultKind::ReplicaDown => format!("replica in {locations} down"),
         FaultKind::SiteDown => format!("{locations} down"),
@@ -607,10 +646,10 @@ fn fault_locations(case: &Case, incident: &Incident) -> Vec<String> {
     let Some(fault) =
         fault.filter(|fault| fault.kind != FaultKind::Partition && fault.location.is_none())
     else {
-        return locations(case, incident.locations.iter().copied());
+        return location_names(case, incident.locations.iter().copied());
     };
     let FaultEffect::Link { ends, .. } = &fault.effect else {
-        return locations(case, incident.locations.iter().copied());
+        return location_names(case, incident.locations.iter().copied());
     };
 
     let end = |is_included: &[bool]| {
@@ -618,32 +657,35 @@ fn fault_locations(case: &Case, incident: &Incident) -> Vec<String> {
             return "anywhere".to_owned();
         }
         let positions = is_included.iter().positions(|&is_included| is_included);
-        list_or_count(&locations(case, positions.map(LocationIx::from_position)))
+        list_or_count(&location_names(
+            case,
+            positions.map(LocationIx::from_position),
+        ))
     };
     let arrow = if ends.one_way { "→" } else { "–" };
     vec![format!("{} {arrow} {}", end(&ends.from), end(&ends.to))]
 }
 
-fn when(case: &Case, incident: &Incident) -> String {
+fn describe_timing(case: &Case, incident: &Incident) -> String {
     let periods = match &incident.timing {
-        Timing::Fixed(periods) => periods,
-        Timing::Constant => return "throughout".to_owned(),
-        Timing::Random => return "at random times".to_owned(),
+        IncidentTiming::Fixed(periods) => periods,
+        IncidentTiming::Constant => return "throughout".to_owned(),
+        IncidentTiming::Random => return "at random times".to_owned(),
     };
     match &periods[..] {
         [] => "after the end".to_owned(),
-        [only] => period_in_words(case, only) + &overlap(case, &incident.name, only),
+        [only] => describe_period(case, only) + &overlap_suffix(case, &incident.name, only),
         [first, ..] => format!(
             "{} times, first {}",
             periods.len(),
-            period_in_words(case, first)
+            describe_period(case, first)
         ),
     }
 }
 
 /// Names an incident that is already active when `period` starts, because the two then share their
 /// damage in the table.
-fn overlap(case: &Case, name: &str, period: &Range<Time>) -> String {
+fn overlap_suffix(case: &Case, name: &str, period: &Range<Time>) -> String {
     if case.faults.len() > Case::MAX_NAMED_INCIDENTS {
         return String::new();
     }
@@ -662,7 +704,7 @@ fn overlap(case: &Case, name: &str, period: &Range<Time>) -> String {
 }
 
 /// Without its start, which edgelag may choose differently for each case.
-fn period_in_words(case: &Case, Range { start, end }: &Range<Time>) -> String {
+fn describe_period(case: &Case, Range { start, end }: &Range<Time>) -> String {
     match (*start > Time::ZERO, *end < case.duration) {
         (false, false) => "throughout".to_owned(),
         (true, false) => "until the end".to_owned(),
@@ -670,11 +712,12 @@ fn period_in_words(case: &Case, Range { start, end }: &Range<Time>) -> String {
     }
 }
 
-fn locations(case: &Case, all: impl Iterator<Item = LocationIx>) -> Vec<String> {
-    let all = topology::without_covered_nodes(&case.locations, &all.collect_vec());
-    all.iter()
+fn location_names(case: &Case, indices: impl Iterator<Item = LocationIx>) -> Vec<String> {
+    let indices = topology::without_covered_nodes(&case.locations, &indices.collect_vec());
+    indices
+        .iter()
         .unique()
-        .map(|&at| city(&case.locations[at]))
+        .map(|&index| city(&case.locations[index]))
         .collect()
 }
 
@@ -691,7 +734,7 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
     let candidates = &run.decision.candidates;
     let mut values = candidates
         .iter()
-        .flat_map(|it| &run.scenario.inputs[it.position()].system_values);
+        .flat_map(|candidate| &run.scenario.inputs[candidate.position()].system_values);
 
     let mut phrases = Vec::new();
     if values.any(SystemValue::is_assumed) {
@@ -706,7 +749,7 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
             "unpublished values: see `edgelag list presets {name}`"
         ));
     }
-    if run.cases().into_iter().any(has_lag_before_servers) {
+    if run.cases().into_iter().any(random_lag_feeds_queue) {
         phrases.push("lag comes in stalls".to_owned());
     }
 
@@ -714,27 +757,27 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
         candidates[case]
             .value(MetricKey::MONTHLY_COST)
             .ok()
-            .map(|it| it.value())
+            .map(|cost| cost.value())
     };
     let prices = |case: usize| {
         candidates[case]
             .case()
             .namespaces
             .iter()
-            .flat_map(|it| &it.price)
+            .flat_map(|namespace| &namespace.price)
     };
-    let priced = (0..candidates.len())
+    let priced_cases = (0..candidates.len())
         .filter(|&case| cost(case).is_some())
         .collect_vec();
     let mut add = |text: &str, applies: &dyn Fn(usize) -> bool| {
-        let cases = priced
+        let cases = priced_cases
             .iter()
             .copied()
             .filter(|&case| applies(case))
             .collect_vec();
         match cases.len() {
             0 => {}
-            count if count == priced.len() => phrases.push(text.to_owned()),
+            count if count == priced_cases.len() => phrases.push(text.to_owned()),
             _ => phrases.push(format!("{text} for {}", run.names.group(&cases))),
         }
     };
@@ -749,24 +792,26 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
 
 /// Whether a log with a random lag feeds a limited number of servers. Only then does it matter how
 /// the lag changes over time, which its distribution does not say.
-fn has_lag_before_servers(case: &Case) -> bool {
+fn random_lag_feeds_queue(case: &Case) -> bool {
     case.namespace_indices().any(|index| {
         let Namespace {
             policy, placement, ..
         } = &case.namespaces[index];
         let varies = |replica| {
             let lags = policy.lags()?;
-            let lag = &lags.distributions()[lags.position(LagStep::Receive, replica)?];
+            let lag = &lags.distributions()[lags.distribution_index(LagStep::Receive, replica)?];
             Some(lag.as_constant().is_none())
         };
         policy.keeps_message_order()
-            && !servers(case, index).is_empty()
-            && placement.replicas().any(|it| varies(it) == Some(true))
+            && !concurrency_limits(case, index).is_empty()
+            && placement
+                .replicas()
+                .any(|replica| varies(replica) == Some(true))
     })
 }
 
 fn has_egress(price: &Price) -> bool {
-    let mut items = price.parts.iter().map(|(item, _)| item);
+    let mut items = price.items.iter().map(|(item, _)| item);
     items.any(|item| matches!(item, CostItem::Egress | CostItem::OriginBytes))
 }
 
@@ -775,9 +820,9 @@ fn trials(run: &DecidedRun) -> Vec<String> {
         .decision
         .candidates
         .iter()
-        .map(|it| it.assessment.trials);
-    let (fewest, most) = counts.minmax().into_option().unwrap_or_default();
-    let count = pluralize(range(&fewest.to_string(), &most.to_string()), "trial");
+        .map(|candidate| candidate.assessment.trials);
+    let (min, max) = counts.minmax().into_option().unwrap_or_default();
+    let count = pluralize(range(&min.to_string(), &max.to_string()), "trial");
 
     let cases = run.cases();
     let durations = cases.iter().map(|case| case.duration.as_secs_f64());
@@ -785,6 +830,6 @@ fn trials(run: &DecidedRun) -> Vec<String> {
     let length = range(&exact_time(shortest), &exact_time(longest));
 
     let mut phrases = vec![format!("{count} of {length}")];
-    phrases.extend(sample_in_words(&cases));
+    phrases.extend(describe_sample(&cases));
     phrases
 }

@@ -11,7 +11,7 @@ use crate::text::grid::{Cell, Grid};
 
 /// A table whose texts are ready to be shown.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
-pub struct Table {
+pub struct SummaryTable {
     /// The heading above the names of the rows; may be empty.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub corner: String,
@@ -45,7 +45,7 @@ pub struct TableColumn {
 pub struct TableRow {
     /// How it does against the thresholds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub mark: Option<Mark>,
+    pub mark: Option<VerdictMark>,
     /// The reader's name for the case or the metric.
     pub name: String,
     /// The values.
@@ -59,7 +59,7 @@ pub struct TableCell {
     pub text: String,
     /// How it does against its threshold.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub mark: Option<Mark>,
+    pub mark: Option<VerdictMark>,
     /// Its 95% confidence interval, such as `24–26%`; empty if that is unknown or within rounding.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) interval: String,
@@ -71,7 +71,7 @@ pub struct TableCell {
 /// A verdict beside a name or a value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Mark {
+pub enum VerdictMark {
     /// It passes, and is the best in the objective.
     Best,
     /// It passes all thresholds.
@@ -82,46 +82,51 @@ pub enum Mark {
     Inconclusive,
 }
 
-impl From<Status> for Mark {
-    fn from(status: Status) -> Mark {
+impl From<Status> for VerdictMark {
+    fn from(status: Status) -> VerdictMark {
         match status {
-            Status::Pass => Mark::Pass,
-            Status::Inconclusive => Mark::Inconclusive,
-            Status::Fail => Mark::Fail,
+            Status::Pass => VerdictMark::Pass,
+            Status::Inconclusive => VerdictMark::Inconclusive,
+            Status::Fail => VerdictMark::Fail,
         }
     }
 }
 
-impl Mark {
+impl VerdictMark {
     /// All marks, in the order of the legend.
-    pub(super) const ALL: [Mark; 4] = [Mark::Best, Mark::Pass, Mark::Fail, Mark::Inconclusive];
+    pub(super) const ALL: [VerdictMark; 4] = [
+        VerdictMark::Best,
+        VerdictMark::Pass,
+        VerdictMark::Fail,
+        VerdictMark::Inconclusive,
+    ];
 
     /// The symbol, one column wide.
     pub(crate) fn symbol(self) -> char {
         match self {
-            Mark::Best => '▶',
-            Mark::Pass => '✓',
-            Mark::Fail => '✗',
-            Mark::Inconclusive => '?',
+            VerdictMark::Best => '▶',
+            VerdictMark::Pass => '✓',
+            VerdictMark::Fail => '✗',
+            VerdictMark::Inconclusive => '?',
         }
     }
 
     pub(super) fn meaning(self) -> &'static str {
         match self {
-            Mark::Best => "best",
-            Mark::Pass => "passes",
-            Mark::Fail => "fails",
-            Mark::Inconclusive => "inconclusive",
+            VerdictMark::Best => "best",
+            VerdictMark::Pass => "passes",
+            VerdictMark::Fail => "fails",
+            VerdictMark::Inconclusive => "inconclusive",
         }
     }
 }
 
-impl Table {
-    pub(super) fn new(columns: Vec<TableColumn>, rows: Vec<TableRow>) -> Table {
-        Table {
+impl SummaryTable {
+    pub(super) fn new(columns: Vec<TableColumn>, rows: Vec<TableRow>) -> SummaryTable {
+        SummaryTable {
             columns,
             rows,
-            ..Table::default()
+            ..SummaryTable::default()
         }
     }
 
@@ -145,12 +150,12 @@ impl Table {
     }
 
     /// The names of the rows, and only these columns.
-    pub(crate) fn select(&self, columns: Range<usize>) -> Table {
-        self.retaining(|column| columns.contains(&column))
+    pub(crate) fn select(&self, columns: Range<usize>) -> SummaryTable {
+        self.filter_columns(|column| columns.contains(&column))
     }
 
-    pub(super) fn without_empty_columns(self) -> Table {
-        self.retaining(|column| self.cells(column).any(|cell| !cell.text.is_empty()))
+    pub(super) fn without_empty_columns(self) -> SummaryTable {
+        self.filter_columns(|column| self.cells(column).any(|cell| !cell.text.is_empty()))
     }
 
     /// The cells of a column. A table that was read from a file may lack some.
@@ -160,21 +165,26 @@ impl Table {
             .filter_map(move |row| row.cells.get(column))
     }
 
-    fn retaining(&self, is_kept: impl Fn(usize) -> bool) -> Table {
-        let kept: Vec<usize> = (0..self.columns.len()).filter(|&it| is_kept(it)).collect();
+    fn filter_columns(&self, keep: impl Fn(usize) -> bool) -> SummaryTable {
+        let indices: Vec<usize> = (0..self.columns.len())
+            .filter(|&index| keep(index))
+            .collect();
         let rows = self.rows.iter().map(|row| TableRow {
             mark: row.mark,
             name: row.name.clone(),
-            cells: kept
+            cells: indices
                 .iter()
-                .filter_map(|&it| row.cells.get(it).cloned())
+                .filter_map(|&index| row.cells.get(index).cloned())
                 .collect(),
         });
 
-        Table {
+        SummaryTable {
             corner: self.corner.clone(),
             has_cases_as_rows: self.has_cases_as_rows,
-            columns: kept.iter().map(|&it| self.columns[it].clone()).collect(),
+            columns: indices
+                .iter()
+                .map(|&index| self.columns[index].clone())
+                .collect(),
             rows: rows.collect(),
         }
     }

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
 use super::text::{WIDTH, fill, unbreakable_pieces};
-use super::{Fact, Mark, RunSummary, Table, TableColumn};
+use super::{RunSummary, SetupLine, SummaryTable, TableColumn, VerdictMark};
 use crate::text::grid::shorten;
 
 /// The room for the label of a line of the setup.
@@ -20,15 +20,18 @@ const STYLE: TableStyle = TableStyle::new().header_separator(LineStyle::none().f
 impl RunSummary {
     /// The summary in lines of at most 100 columns. The `further` facts end it, and are never
     /// broken, so that they can hold paths.
-    pub fn to_text(&self, further: &[Fact]) -> String {
+    pub fn to_text(&self, extra_lines: &[SetupLine]) -> String {
         let mut setup = Vec::new();
         let indent = " ".repeat(LABEL_WIDTH);
-        for Fact { label, text } in &self.setup {
+        for SetupLine { label, text } in &self.setup {
             let label = format!("{label:LABEL_WIDTH$}");
-            let phrases = text.split(Fact::SEPARATOR).map(str::to_owned).collect_vec();
-            setup.extend(fill(&phrases, Fact::SEPARATOR, &label, &indent));
+            let phrases = text
+                .split(SetupLine::SEPARATOR)
+                .map(str::to_owned)
+                .collect_vec();
+            setup.extend(fill(&phrases, SetupLine::SEPARATOR, &label, &indent));
         }
-        for Fact { label, text } in further {
+        for SetupLine { label, text } in extra_lines {
             setup.push(format!("{label:LABEL_WIDTH$}{text}"));
         }
 
@@ -48,7 +51,7 @@ impl RunSummary {
         }
 
         let mut paragraphs = vec![lines.join("\n")];
-        paragraphs.extend(self.tables.iter().map(Table::to_text));
+        paragraphs.extend(self.tables.iter().map(SummaryTable::to_text));
         paragraphs.push(fill(&self.legend, "   ", "  ", "  ").join("\n"));
 
         paragraphs.retain(|paragraph| !paragraph.is_empty());
@@ -56,7 +59,7 @@ impl RunSummary {
     }
 }
 
-impl Table {
+impl SummaryTable {
     /// The table in aligned columns. Those that don't fit follow below, again with the names.
     pub fn to_text(&self) -> String {
         let fits = |text: &str| text.lines().all(|line| line.width() <= WIDTH);
@@ -64,9 +67,9 @@ impl Table {
         let mut blocks = Vec::new();
         let mut start = 0;
         while start < self.columns.len() {
-            let longer = (start + 2..=self.columns.len())
+            let fitting_ends = (start + 2..=self.columns.len())
                 .take_while(|&end| fits(&self.select(start..end).to_block()));
-            let end = longer.last().unwrap_or(start + 1);
+            let end = fitting_ends.last().unwrap_or(start + 1);
 
             blocks.push(self.select(start..end).to_block());
             start = end;
@@ -76,13 +79,13 @@ impl Table {
 
     fn to_block(&self) -> String {
         let names = self.rows.iter().map(|row| {
-            let mark = row.mark.map_or(' ', Mark::symbol);
-            format!("{mark} {}", narrowed(&row.name))
+            let mark = row.mark.map_or(' ', VerdictMark::symbol);
+            format!("{mark} {}", elide_name(&row.name))
         });
-        let corner = format!("  {}", narrowed(&self.corner));
+        let corner = format!("  {}", elide_name(&self.corner));
         let mut columns = vec![(vec![corner], names.collect_vec())];
         for (position, column) in self.columns.iter().enumerate() {
-            columns.push(self.column_texts(position, column));
+            columns.push(self.render_column(position, column));
         }
 
         // Headings are aligned at the bottom.
@@ -99,24 +102,27 @@ impl Table {
         for row in 0..self.rows.len() {
             table.add_row(columns.iter().filter_map(|(_, cells)| cells.get(row)));
         }
-        for laid_out in table.column_iter_mut() {
-            let column = laid_out.index.checked_sub(1).map(|it| &self.columns[it]);
-            laid_out.set_padding((if column.is_some() { 2 } else { 0 }, 0));
-            if column.is_some_and(|it| !it.is_text) {
-                laid_out.set_cell_alignment(CellAlignment::Right);
+        for output_column in table.column_iter_mut() {
+            let column = output_column
+                .index
+                .checked_sub(1)
+                .map(|index| &self.columns[index]);
+            output_column.set_padding((if column.is_some() { 2 } else { 0 }, 0));
+            if column.is_some_and(|column| !column.is_text) {
+                output_column.set_cell_alignment(CellAlignment::Right);
             }
         }
         table.trim_fmt()
     }
 
     /// The lines of the heading of a column, and its cells.
-    fn column_texts(&self, position: usize, column: &TableColumn) -> (Vec<String>, Vec<String>) {
+    fn render_column(&self, position: usize, column: &TableColumn) -> (Vec<String>, Vec<String>) {
         // Digits stay in line if only some values have a mark.
         let has_marks = self.cells(position).any(|cell| cell.mark.is_some());
-        let no_mark = if has_marks { "  " } else { "" };
+        let padding = if has_marks { "  " } else { "" };
         let cells = self.cells(position).map(|cell| match cell.mark {
             Some(_) => cell.marked_text(),
-            None => format!("{}{no_mark}", cell.text),
+            None => format!("{}{padding}", cell.text),
         });
 
         let widest = self.cells(position).map(|cell| cell.text.width()).max();
@@ -128,7 +134,7 @@ impl Table {
             .into_iter()
             .filter(|part| !part.is_empty())
             .flat_map(|part| textwrap::wrap(part, &options))
-            .map(|line| format!("{line}{no_mark}"));
+            .map(|line| format!("{line}{padding}"));
 
         let mut lines = lines.collect_vec();
         if lines.is_empty() {
@@ -139,7 +145,7 @@ impl Table {
 }
 
 /// A name of at most [`MAX_NAME_WIDTH`] columns. Some characters take two.
-fn narrowed(name: &str) -> String {
+fn elide_name(name: &str) -> String {
     let shortened = shorten(name, MAX_NAME_WIDTH);
     if shortened.width() <= MAX_NAME_WIDTH {
         return shortened;

@@ -28,10 +28,10 @@ pub(super) fn list_with(items: &[String], conjunction: &str) -> String {
 
 /// Puts as many pieces on each line as fit, with `separator` between them. The first line begins
 /// with `start`, and the others with `indent`. A piece is broken only if it is wider than a line.
-pub(super) fn fill(pieces: &[String], separator: &str, start: &str, indent: &str) -> Vec<String> {
-    let room = WIDTH - start.width().max(indent.width());
+pub(super) fn fill(pieces: &[String], separator: &str, prefix: &str, indent: &str) -> Vec<String> {
+    let max_width = WIDTH - prefix.width().max(indent.width());
     let pieces = pieces.iter().flat_map(|piece| {
-        let lines = textwrap::wrap(piece, room);
+        let lines = textwrap::wrap(piece, max_width);
         let last = lines.len() - 1;
         let ends = (0..=last).map(move |line| if line == last { separator } else { " " });
         lines.into_iter().zip(ends)
@@ -45,35 +45,35 @@ pub(super) fn fill(pieces: &[String], separator: &str, start: &str, indent: &str
         penalty: "",
     });
     let words = words.collect_vec();
-    let widths = [start, indent].map(|it| (WIDTH - it.width()) as f64);
+    let widths = [prefix, indent].map(|margin| (WIDTH - margin.width()) as f64);
 
     let mut lines = Vec::new();
     for line in wrap_first_fit(&words, &widths) {
         let Some((last, others)) = line.split_last() else {
             continue;
         };
-        let start = if lines.is_empty() { start } else { indent };
+        let prefix = if lines.is_empty() { prefix } else { indent };
         let others: String = others
             .iter()
-            .flat_map(|it| [it.word, it.whitespace])
+            .flat_map(|word| [word.word, word.whitespace])
             .collect();
-        lines.push(format!("{start}{others}{}", last.word));
+        lines.push(format!("{prefix}{others}{}", last.word));
     }
     lines
 }
 
-const NO_BREAK: &str = "\u{a0}";
+const NBSP: &str = "\u{a0}";
 
 /// A text in which no line ends within a value, such as between a number and its unit.
-pub(crate) fn unbroken(text: &str) -> String {
+pub(crate) fn with_nbsp(text: &str) -> String {
     let mut result = String::new();
     for (position, piece) in unbreakable_pieces(text).iter().enumerate() {
         if position > 0 {
             // A terminal has too little room to keep a unit such as `operations/s` at its number.
             let is_rate = result.ends_with(|c: char| c.is_ascii_digit()) && piece.contains('/');
-            result.push_str(if is_rate { NO_BREAK } else { " " });
+            result.push_str(if is_rate { NBSP } else { " " });
         }
-        result.push_str(&piece.replace(' ', NO_BREAK));
+        result.push_str(&piece.replace(' ', NBSP));
     }
     result
 }
@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_never_wraps() {
+    fn wrapping_keeps_values_intact() {
         for filler in 60..WIDTH {
             let text = format!("{} read p99 150 ms, and more words", "x".repeat(filler));
             let lines = fill(&unbreakable_pieces(&text), " ", "", "  ");

@@ -2,7 +2,10 @@
 
 use itertools::Itertools;
 
-use edgelag_experiment::{Attempt, Check, Doubt, Lack, Missing, Solution, Solutions, Status};
+use edgelag_experiment::{
+    Check, InconclusiveReason, MissingReason, SearchAttempt, Solution, Solutions, Status,
+    UntestedReason,
+};
 use edgelag_model::case::{MetricKey, Objective};
 use edgelag_scenario::SearchNumber;
 use edgelag_scenario::text::escape;
@@ -11,7 +14,7 @@ use super::DecidedRun;
 use super::names::{series_name, setting_name, with_space_before_unit};
 use super::text::list;
 use crate::text::format::capitalized;
-use crate::text::numbers::{amount_with, limit, percent, range};
+use crate::text::numbers::{amount_with_digits, limit, percent, range};
 
 /// Of more solutions, only the table has the worst ones.
 const MAX_SOLUTIONS: usize = 6;
@@ -20,19 +23,19 @@ const MAX_SOLUTIONS: usize = 6;
 pub(super) fn lines(run: &DecidedRun) -> Vec<String> {
     let decision = run.decision;
     match (&decision.solutions, decision.objective) {
-        (Some(solutions), _) => of_search(run, solutions),
-        _ if run.is_single() => of_single_case(run),
-        (None, Some(objective)) if !decision.chosen.is_empty() => of_objective(run, objective),
-        _ if decision.outcome.is_some() => of_thresholds(run),
-        (None, Some(objective)) => unranked(run, objective)
+        (Some(solutions), _) => search_lines(run, solutions),
+        _ if run.is_single_case() => single_case_lines(run),
+        (None, Some(objective)) if !decision.chosen.is_empty() => objective_lines(run, objective),
+        _ if decision.verdict.is_some() => threshold_lines(run),
+        (None, Some(objective)) => unranked_line(run, objective)
             .into_iter()
-            .chain(obstacles(run))
+            .chain(obstacle_lines(run))
             .collect(),
-        _ => obstacles(run),
+        _ => obstacle_lines(run),
     }
 }
 
-fn word(status: Status) -> &'static str {
+fn status_label(status: Status) -> &'static str {
     match status {
         Status::Pass => "PASS",
         Status::Inconclusive => "INCONCLUSIVE",
@@ -40,48 +43,54 @@ fn word(status: Status) -> &'static str {
     }
 }
 
-fn of_single_case(run: &DecidedRun) -> Vec<String> {
+fn single_case_lines(run: &DecidedRun) -> Vec<String> {
     let assessment = &run.candidate(0).assessment;
     let tightest = match assessment.tightest() {
         Some(tightest) if !assessment.is_ruled_out() => tightest,
-        _ if run.decision.outcome.is_none() => {
+        _ if run.decision.verdict.is_none() => {
             return Vec::from_iter(obstacle(run, 0).map(|text| capitalized(&text)));
         }
         _ => {
-            let word = word(if assessment.is_ruled_out() {
+            let label = status_label(if assessment.is_ruled_out() {
                 Status::Fail
             } else {
                 Status::Inconclusive
             });
-            return Vec::from_iter(obstacle(run, 0).map(|text| format!("{word}: {text}")));
+            return Vec::from_iter(obstacle(run, 0).map(|text| format!("{label}: {text}")));
         }
     };
 
     let mut checks = vec![tightest];
-    let others = assessment.checks.iter().filter(|&it| it != tightest);
+    let others = assessment.checks.iter().filter(|&check| check != tightest);
     checks.extend(
         others
-            .filter(|it| it.status != Status::Pass)
-            .sorted_by_key(|it| it.status)
+            .filter(|check| check.status != Status::Pass)
+            .sorted_by_key(|check| check.status)
             .rev(),
     );
 
-    let line = |check: &Check| format!("{}: {}", word(check.status), check_in_words(run, 0, check));
+    let line = |check: &Check| {
+        format!(
+            "{}: {}",
+            status_label(check.status),
+            describe_check(run, 0, check)
+        )
+    };
     checks.into_iter().map(line).unique().collect()
 }
 
-fn of_thresholds(run: &DecidedRun) -> Vec<String> {
+fn threshold_lines(run: &DecidedRun) -> Vec<String> {
     let decision = run.decision;
-    let outcome = decision.outcome.unwrap_or(Status::Inconclusive);
+    let outcome = decision.verdict.unwrap_or(Status::Inconclusive);
     let passing = decision.with_status(Status::Pass);
-    let all = decision.candidates.len();
+    let total = decision.candidates.len();
 
     // Otherwise one of the cases that pass would be chosen.
     if let Some(objective) = decision.objective
         && !passing.is_empty()
     {
-        let label = run.label(&objective.selection, None);
-        let cases = if passing.len() == all {
+        let label = run.label(&objective.selector, None);
+        let cases = if passing.len() == total {
             "case"
         } else {
             "case that passes"
@@ -90,18 +99,21 @@ fn of_thresholds(run: &DecidedRun) -> Vec<String> {
     }
 
     let mut lines = vec![match passing.len() {
-        0 if decision.with_status(Status::Fail).len() == all => {
-            format!("FAIL: none of the {all} cases passes")
+        0 if decision.with_status(Status::Fail).len() == total => {
+            format!("FAIL: none of the {total} cases passes")
         }
         0 => format!(
-            "{}: none of the {all} cases is known to pass",
-            word(outcome)
+            "{}: none of the {total} cases is known to pass",
+            status_label(outcome)
         ),
-        count if count == all => format!("{}: all {all} cases pass", word(outcome)),
+        count if count == total => format!("{}: all {total} cases pass", status_label(outcome)),
         count => {
             let verb = if count == 1 { "passes" } else { "pass" };
             let names = run.names.group(&passing);
-            format!("{}: {count} of {all} cases {verb}: {names}", word(outcome))
+            format!(
+                "{}: {count} of {total} cases {verb}: {names}",
+                status_label(outcome)
+            )
         }
     }];
 
@@ -110,31 +122,32 @@ fn of_thresholds(run: &DecidedRun) -> Vec<String> {
     statuses.sort_by_key(|&status| status != outcome);
     for status in statuses {
         let cases = decision.with_status(status).into_iter();
-        let closest = cases.min_by(|&a, &b| used(run, a).total_cmp(&used(run, b)));
-        lines.extend(closest.map(|case| rejection(run, &run.names.name(case), case)));
+        let closest =
+            cases.min_by(|&a, &b| threshold_usage(run, a).total_cmp(&threshold_usage(run, b)));
+        lines.extend(closest.map(|case| describe_rejection(run, &run.names.name(case), case)));
     }
     lines
 }
 
 /// How much of its tightest limit a case uses.
-pub(super) fn used(run: &DecidedRun, case: usize) -> f64 {
+pub(super) fn threshold_usage(run: &DecidedRun, case: usize) -> f64 {
     let assessment = &run.candidate(case).assessment;
     match assessment.tightest() {
         _ if assessment.is_ruled_out() => f64::INFINITY,
-        Some(check) => check.used,
+        Some(check) => check.limit_usage,
         None => 0.0,
     }
 }
 
-fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
+fn objective_lines(run: &DecidedRun, objective: &Objective) -> Vec<String> {
     let decision = run.decision;
-    let selection = &objective.selection;
+    let selection = &objective.selector;
     let superlative = if objective.minimize {
         "Lowest"
     } else {
         "Highest"
     };
-    let condition = match decision.outcome {
+    let condition = match decision.verdict {
         _ if run.thresholds.is_empty() => "",
         Some(Status::Pass) => " that passes",
         _ => " known to pass",
@@ -152,15 +165,15 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
         "{superlative} {}{condition}: {} ({})",
         run.title(selection, None),
         run.names.alternatives(&chosen),
-        run.values_text(selection.metric, values)
+        run.range_text(selection.metric, values)
     )];
-    lines.extend(unranked(run, objective));
+    lines.extend(unranked_line(run, objective));
 
     // Of the better cases, one that may pass matters most, and then the one that comes closest.
     let status = |case: usize| run.candidate(case).assessment.status();
     let rival = decision.rivals().into_iter().min_by(|&a, &b| {
         let by_status = status(a).cmp(&status(b));
-        by_status.then(used(run, a).total_cmp(&used(run, b)))
+        by_status.then(threshold_usage(run, a).total_cmp(&threshold_usage(run, b)))
     });
     // An overloaded case has no value to rank it by, but it marks the limit.
     let rival = rival.or_else(|| {
@@ -169,19 +182,19 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
             run.candidate(case).assessment.is_ruled_out() && decision.cost(case).is_none()
         })
     });
-    lines.extend(rival.map(|case| rejection(run, &run.names.name(case), case)));
+    lines.extend(rival.map(|case| describe_rejection(run, &run.names.name(case), case)));
     lines
 }
 
 /// The cases that pass, and may be the best for all that is known.
-fn unranked(run: &DecidedRun, objective: &Objective) -> Option<String> {
+fn unranked_line(run: &DecidedRun, objective: &Objective) -> Option<String> {
     let mut cases = run.decision.with_status(Status::Pass);
     cases.retain(|&case| run.decision.cost(case).is_none());
     if cases.is_empty() {
         return None;
     }
 
-    let label = run.label(&objective.selection, None);
+    let label = run.label(&objective.selector, None);
     Some(format!(
         "Not ranked, {label} unknown: {}",
         run.names.group(&cases)
@@ -189,26 +202,30 @@ fn unranked(run: &DecidedRun, objective: &Objective) -> Option<String> {
 }
 
 /// A line for each kind of obstacle, in a comparison that asks nothing.
-fn obstacles(run: &DecidedRun) -> Vec<String> {
+fn obstacle_lines(run: &DecidedRun) -> Vec<String> {
     let cases = 0..run.decision.candidates.len();
-    let all: Vec<_> = cases
-        .filter_map(|it| Some((it, obstacle(run, it)?)))
+    let obstacles: Vec<_> = cases
+        .filter_map(|case| Some((case, obstacle(run, case)?)))
         .collect();
 
     let line = |text: &String| {
-        let cases = all
+        let cases = obstacles
             .iter()
-            .filter(|(_, it)| it == text)
+            .filter(|(_, other)| other == text)
             .map(|&(case, _)| case);
         format!("{}: {text}", run.names.group(&cases.collect_vec()))
     };
-    all.iter().take(1).map(|(_, text)| line(text)).collect()
+    obstacles
+        .iter()
+        .take(1)
+        .map(|(_, text)| line(text))
+        .collect()
 }
 
-fn of_search(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
+fn search_lines(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
     let name = setting_name(&solutions.name);
     let [solution] = &solutions.all[..] else {
-        return of_several_searches(run, solutions);
+        return multi_search_lines(run, solutions);
     };
 
     let mut lines = vec![match &solution.best {
@@ -227,16 +244,16 @@ fn of_search(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
             let is_open = solution
                 .obstacle
                 .iter()
-                .any(|it| it.has_status(Status::Inconclusive));
+                .any(|attempt| attempt.has_status(Status::Inconclusive));
             format!(
                 "{}: {}",
-                sought(solutions, is_open),
-                solved_value(run, solutions, best)
+                search_heading(solutions, is_open),
+                format_solution(run, solutions, best)
             )
         }
         None => format!(
             "{}: no tested value of {name} from {} to {} {}",
-            word(solution.status),
+            status_label(solution.status),
             number(&solution.lowest),
             number(&solution.highest),
             if solution.status == Status::Fail {
@@ -248,22 +265,23 @@ fn of_search(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
     }];
 
     // Without a solution, the table has the closest value, but not the one that is not allowed.
-    let mut attempts = [&solution.obstacle, &solution.on_worse_side];
+    let mut attempts = [&solution.obstacle, &solution.worse_side_obstacle];
     if solution.best.is_none() {
         attempts.reverse();
     }
     for attempt in attempts.into_iter().flatten() {
-        lines.push(attempt_in_words(run, &number(&attempt.value), attempt));
+        lines.push(describe_attempt(run, &number(&attempt.value), attempt));
     }
     lines
 }
 
-fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
+fn multi_search_lines(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
     let sign = if solutions.minimize { 1.0 } else { -1.0 };
-    let cost = |it: &Solution| {
-        it.best
+    let cost = |solution: &Solution| {
+        solution
+            .best
             .as_ref()
-            .map_or(f64::INFINITY, |it| sign * it.value.number)
+            .map_or(f64::INFINITY, |best| sign * best.value.number)
     };
     let sorted = solutions
         .all
@@ -287,11 +305,15 @@ fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
         parts.push(format!("{} more", solutions.all.len() - parts.len()));
     }
 
-    let obstacles = solutions.all.iter().flat_map(|it| &it.obstacle);
+    let obstacles = solutions.all.iter().flat_map(|solution| &solution.obstacle);
     let is_open = obstacles
         .clone()
-        .any(|it| it.has_status(Status::Inconclusive));
-    let mut lines = vec![format!("{}: {}", sought(solutions, is_open), list(&parts))];
+        .any(|attempt| attempt.has_status(Status::Inconclusive));
+    let mut lines = vec![format!(
+        "{}: {}",
+        search_heading(solutions, is_open),
+        list(&parts)
+    )];
 
     // The table has one row for each series, so it can't say why another value is no solution.
     for solution in sorted {
@@ -299,20 +321,20 @@ fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
             Some(_) => None,
             None => solution.obstacle.as_ref(),
         };
-        for attempt in unsolved.into_iter().chain(&solution.on_worse_side) {
+        for attempt in unsolved.into_iter().chain(&solution.worse_side_obstacle) {
             let name = format!(
                 "{} at {}",
                 series_name(run.scenario, &solution.series),
                 number(&attempt.value)
             );
-            lines.push(attempt_in_words(run, &name, attempt));
+            lines.push(describe_attempt(run, &name, attempt));
         }
     }
     lines
 }
 
 /// Formats a solution. A number of machines comes with its cost, if that's known.
-fn solved_value(run: &DecidedRun, solutions: &Solutions, best: &Attempt) -> String {
+fn format_solution(run: &DecidedRun, solutions: &Solutions, best: &SearchAttempt) -> String {
     let mut text = number(&best.value);
     if let Ok(tested) = &best.outcome
         && solutions.name == "machines"
@@ -329,14 +351,17 @@ fn solved_value(run: &DecidedRun, solutions: &Solutions, best: &Attempt) -> Stri
 }
 
 fn has_no_limit(solutions: &Solutions, solution: &Solution) -> bool {
-    let is_zero = solution.best.iter().any(|it| it.value.number == 0.0);
+    let is_zero = solution.best.iter().any(|best| best.value.number == 0.0);
     solution.obstacle.is_none() && !(solutions.minimize && is_zero)
 }
 
 /// Such as `Longest TTL that passes`. `is_open` says that a better value is inconclusive.
-fn sought(solutions: &Solutions, is_open: bool) -> String {
+fn search_heading(solutions: &Solutions, is_open: bool) -> String {
     let name = setting_name(&solutions.name);
-    let unit = solutions.all.first().map_or("1", |it| it.lowest.unit);
+    let unit = solutions
+        .all
+        .first()
+        .map_or("1", |solution| solution.lowest.unit);
     let is_count = unit == "1" && name.ends_with('s');
 
     let superlative = match (unit, solutions.minimize) {
@@ -359,22 +384,22 @@ fn number(value: &SearchNumber) -> String {
     with_space_before_unit(&escape(&value.text))
 }
 
-fn attempt_in_words(run: &DecidedRun, name: &str, attempt: &Attempt) -> String {
+fn describe_attempt(run: &DecidedRun, name: &str, attempt: &SearchAttempt) -> String {
     match &attempt.outcome {
-        Ok(tested) => rejection(run, name, tested.case),
+        Ok(tested) => describe_rejection(run, name, tested.case),
         Err(reason) => format!("{name} is not allowed: {}", escape(reason)),
     }
 }
 
 /// Why a case does not pass, such as `30 s fails: max staleness 30.1 s (must be < 30 s)`.
-fn rejection(run: &DecidedRun, name: &str, case: usize) -> String {
+fn describe_rejection(run: &DecidedRun, name: &str, case: usize) -> String {
     let assessment = &run.candidate(case).assessment;
     let verb = match assessment.status() {
         Status::Fail => "fails",
         Status::Inconclusive | Status::Pass => "is inconclusive",
     };
     let reason = match assessment.tightest() {
-        Some(check) if !assessment.is_ruled_out() => Some(check_in_words(run, case, check)),
+        Some(check) if !assessment.is_ruled_out() => Some(describe_check(run, case, check)),
         _ => obstacle(run, case),
     };
     format!("{name} {verb}: {}", reason.unwrap_or_default())
@@ -405,7 +430,7 @@ pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
         ));
     }
 
-    let queue = candidate.unknown_queue()?;
+    let queue = candidate.unmodeled_queue()?;
     Some(format!(
         "a sample can't reproduce {} {}; add --set sample=off",
         escape(&queue.name),
@@ -415,32 +440,37 @@ pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
 
 /// The deciding value with its interval and its limit; the main cause of a failure, or what can
 /// decide an inconclusive check.
-pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> String {
-    let selection = &check.threshold.selection;
+pub(super) fn describe_check(run: &DecidedRun, case: usize, check: &Check) -> String {
+    let selection = &check.threshold.selector;
     let metric = selection.metric;
     let title = run.title(selection, check.value.as_ref().ok());
-    let must = format!("must be {}", limit(&check.threshold));
+    let requirement = format!("must be {}", limit(&check.threshold));
 
     let value = match &check.value {
         Ok(value) => value,
-        Err(Missing::Untested(Lack::Queue)) => return obstacle(run, case).unwrap_or_default(),
+        Err(MissingReason::Untested(UntestedReason::Queue)) => {
+            return obstacle(run, case).unwrap_or_default();
+        }
         Err(missing) => {
             return format!(
-                "{title} unknown ({must}): {}",
-                why_missing(*missing, metric)
+                "{title} unknown ({requirement}): {}",
+                describe_missing(*missing, metric)
             );
         }
     };
 
-    let precisely = |number| amount_with(metric, number, 1);
+    let format_precise = |number| amount_with_digits(metric, number, 1);
     let bounds = match (value.estimate.interval, check.status) {
         (Some((_, high)), Status::Inconclusive) if metric.is_maximum() && high.is_finite() => {
-            format!("up to {} possible; ", precisely(high))
+            format!("up to {} possible; ", format_precise(high))
         }
         _ if value.is_guaranteed => "guaranteed; ".to_owned(),
-        _ if metric.is_maximum() || value.is_at_least || value.is_unbounded() => String::new(),
+        _ if metric.is_maximum() || value.is_lower_bound || value.is_unbounded() => String::new(),
         (Some((low, high)), Status::Inconclusive) => {
-            format!("95% CI {}; ", range(&precisely(low), &precisely(high)))
+            format!(
+                "95% CI {}; ",
+                range(&format_precise(low), &format_precise(high))
+            )
         }
         _ => match run.interval_text(metric, value).as_str() {
             "" => String::new(),
@@ -448,14 +478,14 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
         },
     };
 
-    let remark = match (check.status, check.doubt) {
+    let remark = match (check.status, check.inconclusive_reason) {
         (Status::Fail, _) => run
             .cause(case, selection)
-            .map(|it| format!("; cause: {it}")),
-        (_, Some(Doubt::NotGuaranteed)) if metric.is_maximum() => {
+            .map(|cause| format!("; cause: {cause}")),
+        (_, Some(InconclusiveReason::NotGuaranteed)) if metric.is_maximum() => {
             Some("; no run can prove a maximum, so limit a percentile".to_owned())
         }
-        (_, Some(Doubt::NotGuaranteed)) => {
+        (_, Some(InconclusiveReason::NotGuaranteed)) => {
             Some("; nothing rules it out, so set a limit above zero".to_owned())
         }
         (_, Some(_)) if value.is_unbounded() => {
@@ -474,28 +504,30 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
     };
     let text = run.number_text(metric, value);
     format!(
-        "{title} {text} ({bounds}{must}){}",
+        "{title} {text} ({bounds}{requirement}){}",
         remark.unwrap_or_default()
     )
 }
 
-fn why_missing(missing: Missing, metric: MetricKey) -> &'static str {
+fn describe_missing(missing: MissingReason, metric: MetricKey) -> &'static str {
     match missing {
-        Missing::NotSimulated => "the scenario does not simulate it",
-        Missing::Overloaded => "a queue grows without bound",
-        Missing::NoPrice => "no price is known",
-        Missing::NoResponses if metric.is_of_flows() => "every flow failed",
-        Missing::NoResponses => "every request failed",
-        Missing::Untested(lack) => match lack {
-            Lack::Writes => "nothing is written",
-            Lack::Reads => "nothing is read, so the caches stay empty",
-            Lack::Changes => "nothing that the flows read changes after the warm-up",
-            Lack::Provocation => "nothing in the scenario puts it to the test",
-            Lack::Incident => "no such operation was measured during a fault or peak",
-            Lack::Samples => "some clients are too rare to appear in these trials",
-            Lack::Stalls => "these trials are too few to show the rare, long service times",
-            Lack::SteadyState => "incidents take up the whole trial",
-            Lack::Queue => "it depends on a queue that the sample can't reproduce",
+        MissingReason::NotSimulated => "the scenario does not simulate it",
+        MissingReason::Overloaded => "a queue grows without bound",
+        MissingReason::NoPrice => "no price is known",
+        MissingReason::NoResponses if metric.is_flow_metric() => "every flow failed",
+        MissingReason::NoResponses => "every request failed",
+        MissingReason::Untested(reason) => match reason {
+            UntestedReason::Writes => "nothing is written",
+            UntestedReason::Reads => "nothing is read, so the caches stay empty",
+            UntestedReason::Changes => "nothing that the flows read changes after the warm-up",
+            UntestedReason::NotExercised => "nothing in the scenario puts it to the test",
+            UntestedReason::Incident => "no such operation was measured during a fault or peak",
+            UntestedReason::Samples => "some clients are too rare to appear in these trials",
+            UntestedReason::Stalls => {
+                "these trials are too few to show the rare, long service times"
+            }
+            UntestedReason::SteadyState => "incidents take up the whole trial",
+            UntestedReason::Queue => "it depends on a queue that the sample can't reproduce",
         },
     }
 }

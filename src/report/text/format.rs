@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_keep_their_significant_digits() {
+    fn rounds_to_significant_digits() {
         assert_eq!(csv_number(0.1 + 0.2), "0.3");
         assert_eq!(csv_number(1.0), "1");
         assert_eq!(csv_number_short(123_456.789), "123457");
@@ -73,7 +73,7 @@ mod tests {
 
     /// One failure in ten million operations must remain visible.
     #[test]
-    fn shares_just_below_one_are_not_rounded_to_one() {
+    fn values_near_one_keep_extra_digits() {
         assert_eq!(
             [csv_number_short(0.999_999_9), csv_number(1.0 - 1e-10)],
             ["0.9999999", "0.9999999999"]

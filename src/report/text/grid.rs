@@ -60,8 +60,8 @@ impl Grid {
         let mut blocks = Vec::new();
         let mut start = 1;
         while start < widths.len() {
-            let end = end_of_block(&widths, start, width);
-            blocks.push(self.names_and_columns(start..end).to_text());
+            let end = block_end(&widths, start, width);
+            blocks.push(self.select_columns(start..end).to_text());
             start = end;
         }
         blocks.join("\n\n")
@@ -128,8 +128,8 @@ impl Grid {
         for heading in self.rows.first_mut().into_iter().flatten() {
             heading.text = shorten(&heading.text, max_length);
         }
-        for name in self.rows.iter_mut().filter_map(|row| row.first_mut()) {
-            name.text = shorten(&name.text, max_length);
+        for label in self.rows.iter_mut().filter_map(|row| row.first_mut()) {
+            label.text = shorten(&label.text, max_length);
         }
     }
 
@@ -143,8 +143,8 @@ impl Grid {
             let is_widest = body
                 .iter()
                 .all(|row| row[column].text.width() < heading.text.width());
-            if is_widest && let Some((beginning, last_word)) = heading.text.rsplit_once(' ') {
-                heading.text = format!("{beginning}\n{last_word}");
+            if is_widest && let Some((first_line, last_word)) = heading.text.rsplit_once(' ') {
+                heading.text = format!("{first_line}\n{last_word}");
             }
         }
 
@@ -158,7 +158,7 @@ impl Grid {
     }
 
     /// A table with only the names of the rows and these columns.
-    fn names_and_columns(&self, columns: Range<usize>) -> Grid {
+    fn select_columns(&self, columns: Range<usize>) -> Grid {
         Grid {
             rows: self
                 .rows
@@ -171,19 +171,19 @@ impl Grid {
 
 /// The first column after `start` that no longer fits beside the names of the rows. A block has at
 /// least one column, however wide.
-fn end_of_block(widths: &[usize], start: usize, max_width: usize) -> usize {
-    let names = widths[0] + GAP;
+fn block_end(widths: &[usize], start: usize, max_width: usize) -> usize {
+    let label_width = widths[0] + GAP;
 
     let mut end = start + 1;
-    while end < widths.len() && names + total_width(&widths[start..=end]) <= max_width {
+    while end < widths.len() && label_width + total_width(&widths[start..=end]) <= max_width {
         end += 1;
     }
     end
 }
 
 /// The width of columns with gaps between them.
-fn total_width(columns: &[usize]) -> usize {
-    columns.iter().sum::<usize>() + GAP * columns.len().saturating_sub(1)
+fn total_width(widths: &[usize]) -> usize {
+    widths.iter().sum::<usize>() + GAP * widths.len().saturating_sub(1)
 }
 
 /// Replaces the middle of a name with `…` if it has more than `max_length` characters.
@@ -194,9 +194,9 @@ pub(crate) fn shorten(name: &str, max_length: usize) -> String {
     }
 
     let half = max_length / 2;
-    let beginning: String = name.chars().take(half).collect();
-    let end: String = name.chars().skip(length - half + 1).collect();
-    format!("{beginning}…{end}")
+    let prefix: String = name.chars().take(half).collect();
+    let suffix: String = name.chars().skip(length - half + 1).collect();
+    format!("{prefix}…{suffix}")
 }
 
 /// Escapes the characters that Markdown and HTML interpret.
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_are_aligned_by_their_width_on_the_screen() {
+    fn aligns_columns_by_display_width() {
         let expected = "      stale reads  read p50\n───────────────────────────\n東京          0 %    \
              4.5 ms\n\
              a|b        12.5 %    217 ms";
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn wide_headings_take_two_lines() {
+    fn wide_headings_wrap() {
         let headings = ["", "read stale_rate<10%", "read hit_ratio>50%"];
         let grid = Grid::new(
             [headings, ["a", "5 %", "60 %"]]
@@ -262,7 +262,7 @@ mod tests {
 
     /// Names of 64 characters, and more columns than fit.
     #[test]
-    fn wide_tables_continue_in_further_blocks() {
+    fn wide_table_splits_into_blocks() {
         let row = |name: &str| {
             std::iter::once(name.into())
                 .chain((0..9).map(|_| "1234567890".into()))

@@ -1,8 +1,8 @@
 //! Values as text: few digits, each in its natural unit.
 
-use edgelag_experiment::{Bound, MAX_EXTRA_DIGITS, MetricValue, Missing, Rounded};
+use edgelag_experiment::{Bound, MAX_EXTRA_DIGITS, MetricValue, MissingReason, Rounded};
 use edgelag_model::case::{MetricKey, Operator, Threshold, Unit};
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 
 /// Stands before a time of which only a lower bound is known.
 pub(crate) const AT_LEAST: &str = "≥";
@@ -13,10 +13,10 @@ pub(crate) const NOT_SIMULATED: &str = "n/a";
 
 /// A metric value with its unit, such as `4.8 ms`.
 pub fn amount(metric: MetricKey, value: f64) -> String {
-    amount_with(metric, value, 0)
+    amount_with_digits(metric, value, 0)
 }
 
-pub(crate) fn amount_with(metric: MetricKey, value: f64, extra_digits: u8) -> String {
+pub(crate) fn amount_with_digits(metric: MetricKey, value: f64, extra_digits: u8) -> String {
     with_unit(
         Rounded::from_metric(metric, value, extra_digits),
         metric.unit(),
@@ -29,8 +29,8 @@ pub(crate) fn number(value: f64) -> String {
 }
 
 /// A share from 0 to 1, in percent.
-pub fn percent(share: f64) -> String {
-    with_unit(Rounded::new(Unit::Share, share, 0), Unit::Share)
+pub fn percent(fraction: f64) -> String {
+    with_unit(Rounded::new(Unit::Fraction, fraction, 0), Unit::Fraction)
 }
 
 /// Formats a measured duration, such as `4.8 ms`.
@@ -53,7 +53,7 @@ pub fn precise(unit: Unit, value: f64) -> String {
 }
 
 /// Formats an estimate with its confidence interval, such as `12.3 ms (11.9–12.7 ms)`.
-pub fn format_estimate(estimate: &Estimate, unit: Unit) -> String {
+pub fn format_estimate(estimate: &IntervalEstimate, unit: Unit) -> String {
     let text = precise(unit, estimate.value);
     let interval = match estimate.interval {
         None => return text,
@@ -70,9 +70,9 @@ pub fn format_estimate(estimate: &Estimate, unit: Unit) -> String {
 }
 
 /// Formats a metric value, marked if it's only a lower bound.
-pub fn value_text(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
-    let text = amount_with(metric, value.value(), extra_digits);
-    if value.is_at_least && value.is_unbounded() && value.value().is_finite() {
+pub fn format_metric_value(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
+    let text = amount_with_digits(metric, value.value(), extra_digits);
+    if value.is_lower_bound && value.is_unbounded() && value.value().is_finite() {
         return format!("{AT_LEAST}{text}");
     }
     text
@@ -82,13 +82,13 @@ pub fn value_text(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> S
 pub(crate) const UNKNOWN: &str = "unknown";
 
 /// What a table shows in place of a value.
-pub(crate) fn missing_text(missing: Missing) -> &'static str {
-    match missing {
-        Missing::NotSimulated => NOT_SIMULATED,
-        Missing::NoPrice => UNKNOWN,
-        Missing::Untested(_) => "untested",
-        Missing::NoResponses => "all failed",
-        Missing::Overloaded => "overloaded",
+pub(crate) fn missing_text(reason: MissingReason) -> &'static str {
+    match reason {
+        MissingReason::NotSimulated => NOT_SIMULATED,
+        MissingReason::NoPrice => UNKNOWN,
+        MissingReason::Untested(_) => "untested",
+        MissingReason::NoResponses => "all failed",
+        MissingReason::Overloaded => "overloaded",
     }
 }
 
@@ -99,41 +99,46 @@ pub(crate) fn is_uncertain(metric: MetricKey, value: &MetricValue) -> bool {
     let may_be_far_lower = metric.unit() == Unit::Seconds
         && value.value() > metric.floor()
         && low < value.value() / 2.0;
-    !value.is_at_least
+    !value.is_lower_bound
         && value.value().is_finite()
         && !metric.is_maximum()
         && (may_be_far_lower || has_wide_interval(metric, &value.estimate))
 }
 
 /// Whether the interval is wider than ± 50% of a value that is shown with digits of its own.
-pub fn has_wide_interval(metric: MetricKey, estimate: &Estimate) -> bool {
+pub fn has_wide_interval(metric: MetricKey, estimate: &IntervalEstimate) -> bool {
     let Some((low, high)) = estimate.interval else {
         return false;
     };
-    let is_shown = estimate.value > 0.0
+    let shows_digits = estimate.value > 0.0
         && Rounded::from_metric(metric, estimate.value, 0)
             .bound
             .is_none();
     let half_width = (high - low) / 2.0;
 
-    is_shown && high > metric.floor() && half_width > estimate.value / 2.0
+    shows_digits && high > metric.floor() && half_width > estimate.value / 2.0
 }
 
 /// The interval of a value, such as `24–26%`; empty if it is unknown or within rounding.
 pub fn interval(metric: MetricKey, value: &MetricValue) -> String {
-    interval_with(metric, value, 0)
+    interval_with_digits(metric, value, 0)
 }
 
 /// An [`interval`] with more digits.
-pub(crate) fn interval_with(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
+pub(crate) fn interval_with_digits(
+    metric: MetricKey,
+    value: &MetricValue,
+    extra_digits: u8,
+) -> String {
     let Some((low, high)) = value.estimate.interval else {
         return String::new();
     };
-    if value.is_at_least || metric.is_maximum() || high.is_infinite() {
+    if value.is_lower_bound || metric.is_maximum() || high.is_infinite() {
         return String::new();
     }
 
-    let [low, high] = [low.max(0.0), high].map(|it| amount_with(metric, it, extra_digits));
+    let [low, high] =
+        [low.max(0.0), high].map(|bound| amount_with_digits(metric, bound, extra_digits));
     if low == high {
         return String::new();
     }
@@ -160,7 +165,7 @@ pub(crate) fn range(low: &str, high: &str) -> String {
 
 /// The limit of a threshold, such as `< 5 s`.
 pub fn limit(threshold: &Threshold) -> String {
-    let unit = threshold.selection.metric.unit();
+    let unit = threshold.selector.metric.unit();
     let limit = with_unit(Rounded::new(unit, threshold.limit, MAX_EXTRA_DIGITS), unit);
     match threshold.operator {
         Operator::Equal => limit,
@@ -213,7 +218,7 @@ mod tests {
 
     /// The expected texts are written by hand.
     #[test]
-    fn values_have_two_digits_and_three_from_100_on() {
+    fn rounds_to_two_digits_or_three_from_100() {
         let examples = [
             (MetricKey::STALE_RATE, 0.0, "0%"),
             (MetricKey::STALE_RATE, 0.000_04, "<0.01%"),
@@ -247,7 +252,7 @@ mod tests {
 
     /// `tests/browser/numbers.test.js` checks the pages against the same samples.
     #[test]
-    fn durations_match_the_shared_samples() {
+    fn durations_match_shared_samples() {
         for line in include_str!("samples.csv").lines().skip(1) {
             let (value, text) = line.split_once(',').unwrap();
             assert_eq!(seconds(value.parse().unwrap()), text);
@@ -255,22 +260,22 @@ mod tests {
     }
 
     #[test]
-    fn an_estimate_shows_its_interval_unless_rounding_hides_it() {
+    fn estimate_shows_interval_unless_rounded_away() {
         for (interval, expected) in [
             ((4.5e6, 4.64e6), "4.57 MB/s (4.5–4.64 MB/s)"),
             ((4.569e6, 4.571e6), "4.57 MB/s"),
             ((4.57e6, f64::INFINITY), "at least 4.57 MB/s"),
         ] {
-            let estimate = Estimate {
+            let estimate = IntervalEstimate {
                 interval: Some(interval),
-                ..Estimate::without_interval(4.57e6, 2, 2)
+                ..IntervalEstimate::without_interval(4.57e6, 2, 2)
             };
             assert_eq!(format_estimate(&estimate, Unit::BytesPerSecond), expected);
         }
     }
 
     #[test]
-    fn a_range_has_its_unit_once() {
+    fn range_prints_shared_unit_once() {
         assert_eq!(range("243 ms", "253 ms"), "243–253 ms");
         assert_eq!(range("900 ms", "1.2 s"), "900 ms to 1.2 s");
         assert_eq!(range("817/s", "874/s"), "817–874/s");

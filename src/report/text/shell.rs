@@ -20,21 +20,21 @@ pub fn shell_quote(word: &str) -> String {
 }
 
 /// The options for the seed and the number of trials, where all cases have the same.
-pub fn seed_and_trials(scenario: &Scenario) -> Vec<String> {
+pub fn seed_and_trial_flags(scenario: &Scenario) -> Vec<String> {
     let cases = &scenario.cases;
 
-    let mut options = Vec::new();
+    let mut flags = Vec::new();
     if let Ok(seed) = cases.iter().map(|case| case.seed).all_equal_value() {
-        options.push(format!("--seed {seed}"));
+        flags.push(format!("--seed {seed}"));
     }
     if let Ok(Some(trials)) = cases
         .iter()
         .map(|case| case.rounds.fixed_trials())
         .all_equal_value()
     {
-        options.push(format!("--trials {trials}"));
+        flags.push(format!("--trials {trials}"));
     }
-    options
+    flags
 }
 
 #[cfg(test)]
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quoted_words_are_literal_in_a_shell() {
+    fn quoting_keeps_words_literal() {
         assert_eq!(
             shell_quote("namespace.kv.cache.edge.ttl=59s"),
             "namespace.kv.cache.edge.ttl=59s"

@@ -29,7 +29,7 @@ pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
     for (tier, table) in cache.tiers() {
         check_tier(table, errors);
         check_timers(table, errors);
-        check_keys_of_tier(tier, table, errors);
+        check_tier_specific_keys(tier, table, errors);
     }
 
     if let Some((_, last)) = cache.tiers().last()
@@ -45,17 +45,17 @@ pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
 
 /// Checks the keys that all tiers have in common.
 fn check_tier(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
-    let rules = tier.get_ref();
-    if !(1..=MAX_SUB_CACHES).contains(&rules.sub_caches) {
-        errors.push(sub_caches_error(rules.sub_caches, tier.span()));
+    let spec = tier.get_ref();
+    if !(1..=MAX_SUB_CACHES).contains(&spec.sub_caches) {
+        errors.push(sub_caches_error(spec.sub_caches, tier.span()));
     }
 
-    let Some(purge) = &rules.purge else { return };
+    let Some(purge) = &spec.purge else { return };
     if purge.by == PurgeBy::Tags(0) {
         let message = "`purge` distributes keys over 0 tags; at least 1 is needed";
         errors.push(Diagnostic::unlabeled(message, tier.span()));
     }
-    if purge.lease && !rules.coalesce {
+    if purge.lease && !spec.coalesce {
         let message = "`purge.lease` needs `coalesce`: it allows one fetch per key at a time";
         errors.push(Diagnostic::unlabeled(message, tier.span()));
     }
@@ -68,18 +68,18 @@ fn sub_caches_error(count: u16, span: SourceRange) -> Diagnostic {
 
 /// Checks `sliding_ttl` and `refresh_every`.
 fn check_timers(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
-    let rules = tier.get_ref();
+    let spec = tier.get_ref();
     let mut report = |message: &str, help: &str| {
         errors.push(Diagnostic::new_with_help(message, tier.span(), help));
     };
 
-    if rules.sliding_ttl == Some(Duration::ZERO) {
+    if spec.sliding_ttl == Some(Duration::ZERO) {
         report(
             "`sliding_ttl` must be longer than 0s",
             "for a cache that stores nothing, set ttl = \"0s\" instead",
         );
     }
-    if rules
+    if spec
         .refresh_every
         .is_some_and(|interval| interval < MIN_POLL_INTERVAL)
     {
@@ -91,22 +91,22 @@ fn check_timers(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
 }
 
 /// Reports keys that belong to another tier.
-fn check_keys_of_tier(tier: Tier, table: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
-    let rules = table.get_ref();
+fn check_tier_specific_keys(tier: Tier, table: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
+    let spec = table.get_ref();
     let mut report = |message: &str, span| errors.push(Diagnostic::unlabeled(message, span));
 
     if tier == Tier::Upper {
-        if rules.write_through.as_f64() > 0.0 {
+        if spec.write_through.as_f64() > 0.0 {
             let message = "`write_through` does not apply to the upper tier; writes bypass it";
             report(message, table.span());
         }
-    } else if let Some(at) = &rules.at {
+    } else if let Some(at) = &spec.at {
         let message = format!(
             "`at` applies only to the upper tier; {} caches are where clients read",
             tier.name()
         );
         report(&message, at.span());
-    } else if rules.refresh_with_edge {
+    } else if spec.refresh_with_edge {
         report(
             "`refresh_with_edge` applies only to the upper tier",
             table.span(),
@@ -114,12 +114,12 @@ fn check_keys_of_tier(tier: Tier, table: &Spanned<TierSpec>, errors: &mut Vec<Di
     }
 
     if tier == Tier::Local {
-        check_local_tier(rules, errors);
+        check_local_tier(spec, errors);
     }
 }
 
-fn check_local_tier(rules: &TierSpec, errors: &mut Vec<Diagnostic>) {
-    if let Some(capacity) = &rules.capacity
+fn check_local_tier(spec: &TierSpec, errors: &mut Vec<Diagnostic>) {
+    if let Some(capacity) = &spec.capacity
         && capacity.get_ref().limit.amount() == 0
     {
         errors.push(Diagnostic::new_with_help(
@@ -130,9 +130,9 @@ fn check_local_tier(rules: &TierSpec, errors: &mut Vec<Diagnostic>) {
     }
 
     let server_keys = [
-        rules.service.as_ref().map(Spanned::span),
-        rules.concurrency.as_ref().map(Spanned::span),
-        rules.queue.as_ref().map(Spanned::span),
+        spec.service.as_ref().map(Spanned::span),
+        spec.concurrency.as_ref().map(Spanned::span),
+        spec.queue.as_ref().map(Spanned::span),
     ];
     if let Some(span) = server_keys.into_iter().flatten().next() {
         errors.push(Diagnostic::new_with_help(
@@ -154,25 +154,25 @@ pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut 
         let min_ttl = limits.and_then(|limits| limits.min_ttl).unwrap_or_default();
 
         for (tier, table) in namespace.cache.tiers() {
-            let rules = table.get_ref();
+            let spec = table.get_ref();
             let path = format!("namespace.{}.cache.{}", quoted(name.get_ref()), tier.name());
 
-            if rules.ttl.is_omitted && rules.sliding_ttl.is_none() && rules.refresh_every.is_none()
-            {
+            if spec.ttl.is_omitted && spec.sliding_ttl.is_none() && spec.refresh_every.is_none() {
                 errors.push(Diagnostic::new_with_help(
                     "missing key `ttl`",
                     table.span(),
                     "set `ttl` to a duration or to \"never\", or set `sliding_ttl` or \
                      `refresh_every`",
                 ));
-            } else if rules.refresh_ahead > Duration::ZERO && !expires(&namespace.cache, tier) {
+            } else if spec.refresh_ahead > Duration::ZERO && !entries_expire(&namespace.cache, tier)
+            {
                 errors.push(Diagnostic::new_with_help(
                     "`refresh_ahead` counts back from the expiry, but entries never expire",
                     table.span(),
                     "set refresh_ahead = \"0s\"; to refresh on a read after some time, make that \
                      time the `ttl`, and add `stale_while_revalidate`",
                 ));
-            } else if rules.refresh_ahead > rules.ttl.mean.max(min_ttl) {
+            } else if spec.refresh_ahead > spec.ttl.mean.max(min_ttl) {
                 errors.push(refresh_ahead_error(table, &path, document));
             }
         }
@@ -180,34 +180,37 @@ pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut 
 }
 
 /// Whether the values in a tier expire, by its TTL or by its cap.
-fn expires(cache: &CacheSpec, tier: Tier) -> bool {
-    let tiers: Vec<_> = cache.tiers().skip_while(|&(it, _)| it != tier).collect();
+fn entries_expire(cache: &CacheSpec, tier: Tier) -> bool {
+    let tiers: Vec<_> = cache
+        .tiers()
+        .skip_while(|&(other, _)| other != tier)
+        .collect();
 
-    let mut capped: Option<TierSpec> = None;
+    let mut capped_spec: Option<TierSpec> = None;
     for (_, table) in tiers.into_iter().rev() {
-        let mut rules = table.get_ref().clone();
-        if let Some(behind) = &capped {
-            rules.cap_by(behind);
+        let mut spec = table.get_ref().clone();
+        if let Some(upstream) = &capped_spec {
+            spec.cap_by(upstream);
         }
-        capped = Some(rules);
+        capped_spec = Some(spec);
     }
-    capped.is_some_and(|rules| rules.lifetimes().mean_fresh < Duration::MAX)
+    capped_spec.is_some_and(|spec| spec.lifetimes().mean_fresh < Duration::MAX)
 }
 
 /// The error for a tier whose `refresh_ahead` is longer than its TTL. `path` is the dotted key of
 /// the tier.
 fn refresh_ahead_error(tier: &Spanned<TierSpec>, path: &str, document: &Document) -> Diagnostic {
-    let span_of = |key: &str| match document.get(&format!("{path}.{key}")) {
+    let key_span = |key: &str| match document.get(&format!("{path}.{key}")) {
         Some(node) => node.span.clone(),
         None => tier.span(),
     };
 
     // The two values often come from different texts, such as a preset and a sweep. The error
     // points at the value that the user has written.
-    let (primary, secondary) = if document.is_in_preset(&span_of("ttl")) {
-        (span_of("refresh_ahead"), span_of("ttl"))
+    let (primary, secondary) = if document.is_in_preset(&key_span("ttl")) {
+        (key_span("refresh_ahead"), key_span("ttl"))
     } else {
-        (span_of("ttl"), span_of("refresh_ahead"))
+        (key_span("ttl"), key_span("refresh_ahead"))
     };
 
     let TierSpec {

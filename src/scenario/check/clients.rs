@@ -1,7 +1,7 @@
 //! Checks the options of clients, among themselves and against the namespace that they use.
 
 use edgelag_base::{Duration, Probability, Spanned};
-use edgelag_model::case::{Population, Token, WhenBehind};
+use edgelag_model::case::{ClientGroup, Token, WhenBehind};
 use edgelag_model::conflicts::{Retries, UpdatesSpec};
 use edgelag_model::hedge_delay::HedgeAfter;
 use edgelag_model::replication::{Coupling, Policy, ReadPath};
@@ -17,7 +17,7 @@ use crate::text::{Diagnostic, SourceRange};
 #[derive(Clone, Copy)]
 pub(crate) struct ResolvedClients<'a> {
     pub(crate) spec: &'a ClientSpec,
-    pub(crate) population: &'a Population,
+    pub(crate) client_group: &'a ClientGroup,
 }
 
 /// Checks the timeout, the retry budget and hedging, which do not depend on the namespace.
@@ -63,7 +63,7 @@ fn check_retry_budget(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) 
 
 fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     let Hedge { after } = *hedge.get_ref();
-    if let Some(problem) = after.problem() {
+    if let Some(problem) = after.validation_error() {
         let help = "0.95 hedges about one read in 20";
         errors.push(Diagnostic::new_with_help(problem, hedge.span(), help));
     }
@@ -92,13 +92,13 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
 /// Whether the mix or the total rates of clients include reads. A trace is assumed to have some.
 fn may_read(spec: &ClientSpec) -> bool {
     match spec.mix.value() {
-        Some(mix) => mix.share(OpKind::Read) > 0.0,
+        Some(mix) => mix.fraction(OpKind::Read) > 0.0,
         None => spec.reads.is_some() || spec.total_rates().next().is_none(),
     }
 }
 
 /// Checks the options of clients that depend on their namespace or on their operations.
-pub(super) fn check_clients_of_namespace(
+pub(super) fn check_clients_against_namespace(
     clients: ResolvedClients,
     namespace: &NamespaceSpec,
     policy: &Policy,
@@ -109,7 +109,7 @@ pub(super) fn check_clients_of_namespace(
         check_retry_count(retries.get_ref(), retries.span(), errors);
     }
     if let Some(hedge) = &clients.spec.hedge
-        && clients.population.token.is_some()
+        && clients.client_group.token.is_some()
     {
         errors.push(Diagnostic::new_with_help(
             "hedged reads cannot carry the `token` of their namespace",
@@ -118,24 +118,25 @@ pub(super) fn check_clients_of_namespace(
         ));
     }
     check_primary_after_write(clients, policy, errors);
-    check_think(clients, namespace, errors);
+    check_think_time(clients, namespace, errors);
 }
 
 /// Checks clients that write expiring values. The expiry comes from the option `expires`, or from
 /// the column `expires` of a trace.
 fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
-    let ResolvedClients { spec, population } = clients;
-    let rows_expire = population
+    let ResolvedClients { spec, client_group } = clients;
+    let trace_has_expiry = client_group
         .trace
         .as_ref()
         .is_some_and(|trace| trace.counts.with_expiry > 0);
     let span = match (&spec.expires, &spec.trace) {
         (Some(expires), _) => expires.span(),
-        (None, Some(trace)) if rows_expire => trace.span(),
+        (None, Some(trace)) if trace_has_expiry => trace.span(),
         _ => return,
     };
 
-    let write_share = population.mix.share(OpKind::Write) + population.mix.share(OpKind::Update);
+    let write_fraction =
+        client_group.mix.fraction(OpKind::Write) + client_group.mix.fraction(OpKind::Update);
     if namespace.merges_writes() {
         let help = if spec.expires.is_some() {
             "remove `expires` or `conflicts`"
@@ -144,7 +145,7 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
         };
         let message = "values cannot expire where replicas merge them (`conflicts`)";
         errors.push(Diagnostic::new_with_help(message, span, help));
-    } else if write_share == 0.0 {
+    } else if write_fraction == 0.0 {
         let help = if spec.steps.is_some() {
             "add a step that writes, or remove `expires`"
         } else {
@@ -208,12 +209,12 @@ fn check_primary_after_write(
         errors.push(Diagnostic::new_with_help(message, window.span(), help));
     };
 
-    if clients.population.sessions.is_none() {
+    if clients.client_group.sessions.is_none() {
         reject(
             "needs `sessions` or `steps`, but these clients have neither",
             "add sessions = { users = 100 }",
         );
-    } else if clients.population.mix.share_of_writes() == 0.0 {
+    } else if clients.client_group.mix.write_fraction() == 0.0 {
         reject(
             "has no effect: these clients have no writes",
             "add writes, or remove `primary_after_write`",
@@ -235,12 +236,16 @@ fn check_primary_after_write(
 
 /// Reports a think time without effect. Clients think between the get and the put of an update, so
 /// they need updates that have both steps.
-fn check_think(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
+fn check_think_time(
+    clients: ResolvedClients,
+    namespace: &NamespaceSpec,
+    errors: &mut Vec<Diagnostic>,
+) {
     let Some(think) = &clients.spec.think else {
         return;
     };
 
-    if clients.population.mix.share(OpKind::Update) == 0.0 {
+    if clients.client_group.mix.fraction(OpKind::Update) == 0.0 {
         let help = if clients.spec.steps.is_some() {
             "for a wait between steps, set `after` on the later one"
         } else {

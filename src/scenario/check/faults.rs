@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Namespace};
-use edgelag_model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds};
-use edgelag_model::replication::ExchangeKind;
+use edgelag_model::faults::{DiskState, Fault, FaultEffect, LinkEnds, SiteClients};
+use edgelag_model::replication::ReplicaOpKind;
 
 use crate::spec::NO_SPAN;
 use crate::spec::file::ScenarioFile;
@@ -83,7 +83,7 @@ fn check_effect(
         }
         FaultEffect::Site {
             at,
-            disk: Disk::Lost,
+            disk: DiskState::Lost,
             ..
         } => {
             for namespace in &case.namespaces {
@@ -94,7 +94,7 @@ fn check_effect(
         }
         FaultEffect::Replicas {
             namespaces,
-            disk: Disk::Lost,
+            disk: DiskState::Lost,
             ..
         } => {
             for &namespace in namespaces {
@@ -125,7 +125,7 @@ fn check_lost_disks(namespace: &Namespace, span: SourceRange, errors: &mut Vec<D
 
 /// Whether a namespace has a replica at one of the locations.
 pub(crate) fn has_replica_at(namespace: &Namespace, locations: &[LocationIx]) -> bool {
-    have_common_item(&namespace.placement.at, locations)
+    intersects(&namespace.placement.at, locations)
 }
 
 fn has_servers(case: &Case, locations: &[LocationIx]) -> bool {
@@ -145,14 +145,14 @@ fn uses_clocks(case: &Case) -> bool {
 /// namespace.
 fn carries_messages(case: &Case, ends: &LinkEnds) -> bool {
     for namespace in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
-        let clients: BTreeSet<LocationIx> = case
+        let client_locations: BTreeSet<LocationIx> = case
             .clients(namespace)
-            .flat_map(|clients| clients.at.iter().copied())
+            .flat_map(|group| group.at.iter().copied())
             .collect();
-        let servers = serving_locations(case, namespace, &clients);
+        let servers = serving_locations(case, namespace, &client_locations);
 
         for &server in &servers {
-            for &peer in servers.union(&clients) {
+            for &peer in servers.union(&client_locations) {
                 if ends.affects(server, peer) || ends.affects(peer, server) {
                     return true;
                 }
@@ -166,7 +166,7 @@ fn carries_messages(case: &Case, ends: &LinkEnds) -> bool {
 fn serving_locations(
     case: &Case,
     index: NamespaceIx,
-    clients: &BTreeSet<LocationIx>,
+    client_locations: &BTreeSet<LocationIx>,
 ) -> BTreeSet<LocationIx> {
     let Namespace {
         policy,
@@ -179,13 +179,13 @@ fn serving_locations(
     if let Some(upper) = upper {
         servers.extend(&upper.at);
     }
-    for &client in clients {
-        for possible in policy.possible_routes(ExchangeKind::Write, client, placement) {
-            servers.insert(possible.route.coordinator());
+    for &client in client_locations {
+        for candidate in policy.possible_routes(ReplicaOpKind::Write, client, placement) {
+            servers.insert(candidate.route.coordinator());
         }
     }
     if can_switch_location(case, index) {
-        servers.extend(clients);
+        servers.extend(client_locations);
     }
     servers
 }
@@ -193,14 +193,12 @@ fn serving_locations(
 /// Whether clients of a namespace may send requests to other clients' locations, for hedged reads
 /// or if a site is down.
 fn can_switch_location(case: &Case, namespace: NamespaceIx) -> bool {
-    let hedges = case
-        .clients(namespace)
-        .any(|clients| clients.hedge.is_some());
+    let hedges = case.clients(namespace).any(|group| group.hedge.is_some());
     let fails_over = case.faults.iter().any(|fault| {
         matches!(
             fault.effect,
             FaultEffect::Site {
-                clients: ClientsOfSite::NextNearest,
+                clients: SiteClients::NextNearest,
                 ..
             }
         )
@@ -222,9 +220,7 @@ fn faults_overlap(case: &Case, first: &Fault, second: &Fault) -> bool {
     }
 
     match (&first.effect, &second.effect) {
-        (FaultEffect::Site { at: a, .. }, FaultEffect::Site { at: b, .. }) => {
-            have_common_item(a, b)
-        }
+        (FaultEffect::Site { at: a, .. }, FaultEffect::Site { at: b, .. }) => intersects(a, b),
         (FaultEffect::Replicas { namespaces, at, .. }, other @ FaultEffect::Replicas { .. }) => {
             namespaces.iter().any(|&namespace| {
                 let replicas = &case.namespaces[namespace].placement.at;
@@ -236,6 +232,6 @@ fn faults_overlap(case: &Case, first: &Fault, second: &Fault) -> bool {
     }
 }
 
-fn have_common_item<T: PartialEq>(a: &[T], b: &[T]) -> bool {
+fn intersects<T: PartialEq>(a: &[T], b: &[T]) -> bool {
     a.iter().any(|item| b.contains(item))
 }

@@ -35,11 +35,11 @@ pub(crate) fn check_table_names<'a>(
     let mut earlier_names = SimilarNames::default();
     for name in names {
         if let Err(problem) = check_name(name.get_ref()) {
-            errors.push(Diagnostic::from_problem(problem, name.span()));
+            errors.push(Diagnostic::from_input_error(problem, name.span()));
         }
-        if let Some(similar) = earlier_names.add(name.get_ref()) {
+        if let Some(duplicate) = earlier_names.insert(name.get_ref()) {
             let message =
-                format!("two names differ only in capitalization; the other one is `{similar}`");
+                format!("two names differ only in capitalization; the other one is `{duplicate}`");
             errors.push(Diagnostic::unlabeled(message, name.span()));
         }
     }
@@ -51,15 +51,23 @@ pub(crate) fn find_namespace(
     file: &ScenarioFile,
     errors: &mut Vec<Diagnostic>,
 ) -> Option<NamespaceIx> {
-    let found = file.namespace_named(name.get_ref());
-    if found.is_none() {
-        let known: Vec<&str> = file.namespace_names().collect();
-        errors.push(unknown_namespace_error(name.get_ref(), name.span(), &known));
+    let index = file.find_namespace(name.get_ref());
+    if index.is_none() {
+        let known_names: Vec<&str> = file.namespace_names().collect();
+        errors.push(unknown_namespace_error(
+            name.get_ref(),
+            name.span(),
+            &known_names,
+        ));
     }
-    found
+    index
 }
 
-pub(crate) fn unknown_namespace_error(name: &str, span: SourceRange, known: &[&str]) -> Diagnostic {
-    let help = suggestion(name, known, "namespaces");
+pub(crate) fn unknown_namespace_error(
+    name: &str,
+    span: SourceRange,
+    known_names: &[&str],
+) -> Diagnostic {
+    let help = suggestion(name, known_names, "namespaces");
     Diagnostic::new_with_help(format!("unknown namespace `{name}`"), span, help)
 }

@@ -7,7 +7,7 @@ use edgelag_model::replication::{CatchUp, Placement, Policy, ReplicaLags};
 use edgelag_model::workload::OpKind;
 
 use crate::check::clients::{
-    ResolvedClients, check_clients_of_namespace, check_retry_count, check_timeout, check_token,
+    ResolvedClients, check_clients_against_namespace, check_retry_count, check_timeout, check_token,
 };
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::Diagnostic;
@@ -21,16 +21,16 @@ pub(crate) fn check_namespace(
     errors: &mut Vec<Diagnostic>,
 ) {
     if let Some(quota) = &spec.quota
-        && let Some(problem) = quota.get_ref().problem()
+        && let Some(problem) = quota.get_ref().validation_error()
     {
         errors.push(Diagnostic::unlabeled(problem, quota.span()));
     }
 
     // The token is part of the store, so it need only fit the policy if some clients carry it.
-    let is_carried = clients
+    let token_in_use = clients
         .iter()
-        .any(|clients| clients.population.token.is_some());
-    let token = if is_carried {
+        .any(|clients| clients.client_group.token.is_some());
+    let token = if token_in_use {
         spec.token.as_ref()
     } else {
         None
@@ -43,13 +43,13 @@ pub(crate) fn check_namespace(
         && conflicts.get_ref().merges()
     {
         check_merging_replicas(conflicts, spec, policy, errors);
-        check_clients_of_merging_replicas(conflicts, clients, token, errors);
+        check_clients_support_merging(conflicts, clients, token, errors);
     } else if let Some(updates) = &spec.updates {
         check_updates(updates, spec, placement, policy, errors);
     }
 
     for &clients in clients {
-        check_clients_of_namespace(clients, spec, policy, errors);
+        check_clients_against_namespace(clients, spec, policy, errors);
     }
 
     for timeout in [&spec.timeout, &spec.write_timeout].into_iter().flatten() {
@@ -64,14 +64,14 @@ fn check_catch_up(catch_up: &Spanned<CatchUp>, policy: &Policy, errors: &mut Vec
     if !policy.resends_missed() {
         let message = "`catch_up` has no effect, because this policy does not resend missed writes";
         errors.push(Diagnostic::unlabeled(message, catch_up.span()));
-    } else if let Some(problem) = catch_up.get_ref().problem() {
+    } else if let Some(problem) = catch_up.get_ref().validation_error() {
         errors.push(Diagnostic::unlabeled(problem, catch_up.span()));
     }
 }
 
 /// The name of the mode of updates if that mode needs a single order of all writes of a key, and
 /// `None` otherwise.
-fn mode_that_needs_order(updates: &UpdatesSpec) -> Option<&'static str> {
+fn ordered_mode_name(updates: &UpdatesSpec) -> Option<&'static str> {
     match updates {
         UpdatesSpec::ReadThenWrite => None,
         UpdatesSpec::CompareAndSet(_) => Some("compare-and-set"),
@@ -98,12 +98,12 @@ fn check_updates(
         check_retry_count(retries, updates.span(), errors);
     }
 
-    let Some(mode) = mode_that_needs_order(updates.get_ref()) else {
+    let Some(mode) = ordered_mode_name(updates.get_ref()) else {
         return;
     };
     // A lone replica orders all writes under any policy, if it applies them at once.
-    let replays_later = policy.lags().is_some_and(ReplicaLags::delays_any_replay);
-    if !policy.orders_writes() && (placement.count() > 1 || replays_later) {
+    let has_replay_lag = policy.lags().is_some_and(ReplicaLags::delays_any_replay);
+    if !policy.orders_writes() && (placement.count() > 1 || has_replay_lag) {
         let message = format!(
             "`{mode}` needs one replica that orders all writes; this replication policy has none"
         );
@@ -120,7 +120,7 @@ fn check_updates(
 }
 
 /// The setting of `conflicts` as messages quote it. `conflicts` must be a rule that merges writes.
-fn quote_merging_rule(conflicts: &ConflictsSpec) -> &'static str {
+fn format_merge_rule(conflicts: &ConflictsSpec) -> &'static str {
     match conflicts {
         ConflictsSpec::Counter => "`conflicts = \"counter\"`",
         ConflictsSpec::Set => "`conflicts = \"set\"`",
@@ -135,7 +135,7 @@ fn check_merging_replicas(
     policy: &Policy,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let rule = quote_merging_rule(conflicts.get_ref());
+    let rule = format_merge_rule(conflicts.get_ref());
 
     if !policy.merges() {
         let message = format!(
@@ -148,7 +148,7 @@ fn check_merging_replicas(
     }
 
     if let Some(updates) = &spec.updates
-        && let Some(mode) = mode_that_needs_order(updates.get_ref())
+        && let Some(mode) = ordered_mode_name(updates.get_ref())
     {
         let message = format!(
             "`{mode}` needs a single order of all writes, but with {rule} replicas merge them"
@@ -180,17 +180,17 @@ fn check_merging_replicas(
 }
 
 /// Reports the options of clients that cannot be combined with replicas that merge writes.
-fn check_clients_of_merging_replicas(
+fn check_clients_support_merging(
     conflicts: &Spanned<ConflictsSpec>,
     clients: &[ResolvedClients],
     token: Option<&Spanned<Token>>,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let rule = quote_merging_rule(conflicts.get_ref());
+    let rule = format_merge_rule(conflicts.get_ref());
     let is_counter = matches!(conflicts.get_ref(), ConflictsSpec::Counter);
 
-    for ResolvedClients { population, .. } in clients {
-        if is_counter && population.mix.share(OpKind::Delete) > 0.0 {
+    for ResolvedClients { client_group, .. } in clients {
+        if is_counter && client_group.mix.fraction(OpKind::Delete) > 0.0 {
             errors.push(Diagnostic::new_with_help(
                 "counters cannot be deleted, but clients of this namespace have `delete` in their \
                  mix",

@@ -1,6 +1,6 @@
 //! Limits on the size of a scenario, checked before the work that they bound.
 
-use edgelag_base::limits::{ENTRIES, LIST_LIMITS, PAIRS, VALUES_OF_A_CASE};
+use edgelag_base::limits::{ENTRIES, LIST_LIMITS, PAIRS, VALUES_PER_CASE};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Value};
@@ -82,9 +82,9 @@ pub(crate) fn check_total_size(
     max_cases: u64,
     span: &SourceRange,
 ) -> Result<(), Diagnostic> {
-    let values = document.root().size();
+    let values = document.root().node_count();
     let total_values = (values as u64).saturating_mul(cases as u64);
-    let max_values = (VALUES_OF_A_CASE as u64).saturating_mul(max_cases);
+    let max_values = (VALUES_PER_CASE as u64).saturating_mul(max_cases);
     if cases == 1 || total_values <= max_values {
         return Ok(());
     }
@@ -105,16 +105,16 @@ pub(crate) fn check_total_size(
 /// # Errors
 /// The number of pairs exceeds [`PAIRS`].
 pub(crate) fn check_location_pairs(
-    serving: usize,
+    servers: usize,
     locations: usize,
     file: &ScenarioFile,
 ) -> Result<(), Diagnostic> {
-    let pairs = serving * locations;
+    let pairs = servers * locations;
     if pairs > PAIRS
         && let Some(first_namespace) = file.namespace.values().next()
     {
         let message = format!(
-            "{serving} replicas and upper caches with {locations} locations make {pairs} pairs; \
+            "{servers} replicas and upper caches with {locations} locations make {pairs} pairs; \
              the limit is {PAIRS}"
         );
         return Err(Diagnostic::unlabeled(

@@ -47,7 +47,7 @@ pub(crate) fn check_steps(spec: &ClientSpec, duration: Duration, errors: &mut Ve
     let Some(list) = &spec.steps else {
         return;
     };
-    check_other_keys(spec, errors);
+    check_conflicting_keys(spec, errors);
 
     let steps = list.get_ref();
     let count = steps.len();
@@ -72,7 +72,7 @@ pub(crate) fn check_steps(spec: &ClientSpec, duration: Duration, errors: &mut Ve
     }
     // Sums of invalid values would only repeat their errors.
     if errors.len() == earlier_errors {
-        check_length(steps, duration, errors);
+        check_total_wait(steps, duration, errors);
         check_operations(spec, steps, errors);
     }
     check_primary_after_write(spec, errors);
@@ -89,12 +89,12 @@ fn check_key_count(keys: &Spanned<u16>, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-fn span_of<T>(key: Option<&Spanned<T>>) -> Option<SourceRange> {
+fn optional_span<T>(key: Option<&Spanned<T>>) -> Option<SourceRange> {
     key.map(Spanned::span)
 }
 
 /// Reports the keys of clients that say in another way what `steps` says.
-fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
+fn check_conflicting_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     let mut reject = |key: &str, span: Option<SourceRange>, help: &str| {
         if let Some(span) = span {
             let message = format!("`{key}` and `steps` cannot be combined");
@@ -102,17 +102,21 @@ fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
         }
     };
 
-    let remove = "remove it: each step names its operation and its namespace";
-    reject("namespace", span_of(spec.namespace.as_ref()), remove);
-    reject("mix", span_of(spec.mix.as_ref()), remove);
+    let remove_help = "remove it: each step names its operation and its namespace";
+    reject(
+        "namespace",
+        optional_span(spec.namespace.as_ref()),
+        remove_help,
+    );
+    reject("mix", optional_span(spec.mix.as_ref()), remove_help);
     if let Some(rate) = spec.total_rates().next() {
         let help = "set the arrival rate: arrivals.poisson = \"10/s\"";
         reject(rate.key(), Some(rate.span), help);
     }
 
-    let separate = "move it to another [client.NAME] table";
-    reject("trace", span_of(spec.trace.as_ref()), separate);
-    reject("flash", span_of(spec.flash.keys().next()), separate);
+    let move_help = "move it to another [client.NAME] table";
+    reject("trace", optional_span(spec.trace.as_ref()), move_help);
+    reject("flash", optional_span(spec.flash.keys().next()), move_help);
 }
 
 fn check_first_step(first: &StepSpec, errors: &mut Vec<Diagnostic>) {
@@ -160,7 +164,7 @@ fn check_step(step: &Spanned<StepSpec>, errors: &mut Vec<Diagnostic>) {
     }
     for name in spec.key.iter().chain(&spec.session) {
         if let Err(problem) = check_name(name.get_ref()) {
-            errors.push(Diagnostic::from_problem(problem, name.span()));
+            errors.push(Diagnostic::from_input_error(problem, name.span()));
         }
     }
     if let Some(retries) = &spec.retries {
@@ -197,7 +201,7 @@ fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
 /// Reports keys about the required version that have no effect.
 fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>) {
     let requires = step.requires.value().copied();
-    for (key, span) in step.keys_of_requirement() {
+    for (key, span) in step.requirement_keys() {
         let reason = match (kind, key, requires) {
             (OpKind::Read, "keep", Some(Requires::AtLeast)) => {
                 "with `at-least`, any newer version will do"
@@ -219,22 +223,22 @@ fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>
 }
 
 /// A flow that outlasts the trial would end after all other traffic has stopped.
-fn check_length(steps: &[Spanned<StepSpec>], duration: Duration, errors: &mut Vec<Diagnostic>) {
-    let mut length = Duration::ZERO;
+fn check_total_wait(steps: &[Spanned<StepSpec>], duration: Duration, errors: &mut Vec<Diagnostic>) {
+    let mut total_wait = Duration::ZERO;
     for step in steps {
         if let Some(after) = step.get_ref().after.value() {
-            length += after.median();
+            total_wait += after.median();
         }
         if let Some(retries) = step.get_ref().retries.value() {
             for earlier_retries in 0..retries.retries {
-                length += Duration::from_nanos_f64(retries.mean_backoff_nanos(earlier_retries));
+                total_wait += Duration::from_nanos_f64(retries.mean_backoff_nanos(earlier_retries));
             }
         }
 
-        if length >= duration {
+        if total_wait >= duration {
             errors.push(Diagnostic::new_with_help(
                 format!(
-                    "the flow waits for {length} up to this step, but `duration` is {duration}"
+                    "the flow waits for {total_wait} up to this step, but `duration` is {duration}"
                 ),
                 step.span(),
                 "set a duration that is several times as long as the flow",
@@ -273,7 +277,7 @@ fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     let Some(window) = &spec.primary_after_write else {
         return;
     };
-    let operations = spec.operations_of_steps();
+    let operations = spec.step_operations();
     let is_read = |operation: &StepOperation| operation.kind == OpKind::Read;
     let has_get =
         |operation: &StepOperation| is_read(operation) || operation.kind == OpKind::Update;
@@ -297,29 +301,32 @@ fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
 /// Checks that each step fits its namespace, and the earlier step that it depends on.
 pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     // A wrong number of keys concerns all steps in its namespace, but is one error.
-    let mut miscounted = BTreeSet::new();
+    let mut reported_namespaces = BTreeSet::new();
 
     for flow in &case.flows {
-        let spec = &file.client[flow.steps[0].population.index()];
-        let written = spec.steps.value().into_iter().flatten();
-        for (step, written) in flow.steps.iter().zip(written) {
-            errors.extend(merging_error(case, flow, step, written.span()));
-            errors.extend(fallback_error(case, step, written.get_ref()));
-            errors.extend(session_error(case, flow, step, written.get_ref()));
-            errors.extend(batch_error(case, step, written.get_ref()));
+        let spec = &file.client[flow.steps[0].client_group.index()];
+        let step_specs = spec.steps.value().into_iter().flatten();
+        for (step, step_spec) in flow.steps.iter().zip(step_specs) {
+            errors.extend(merging_error(case, flow, step, step_spec.span()));
+            errors.extend(fallback_error(case, step, step_spec.get_ref()));
+            errors.extend(session_error(case, flow, step, step_spec.get_ref()));
+            errors.extend(batch_error(case, step, step_spec.get_ref()));
 
             let earlier = step
                 .requirement
-                .map_or(step, |required| &flow.steps[required.step]);
+                .map_or(step, |requirement| &flow.steps[requirement.step]);
             let origins = [earlier.key.origin, step.key.origin];
-            if origins.iter().any(|origin| miscounted.contains(origin)) {
+            if origins
+                .iter()
+                .any(|origin| reported_namespaces.contains(origin))
+            {
                 continue;
             }
-            if let Some(error) = incomplete_item_error(case, step, written.span())
-                .or_else(|| different_items_error(case, earlier, step, written.span()))
+            if let Some(error) = incomplete_item_error(case, step, step_spec.span())
+                .or_else(|| item_count_mismatch_error(case, earlier, step, step_spec.span()))
             {
                 errors.push(error);
-                miscounted.insert(step.key.origin);
+                reported_namespaces.insert(step.key.origin);
             }
         }
     }
@@ -327,17 +334,17 @@ pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Dia
 
 /// Rejects a read that reacts to a version that only another session has seen.
 fn session_error(case: &Case, flow: &Flow, step: &FlowStep, spec: &StepSpec) -> Option<Diagnostic> {
-    let earlier = step.requirement?.step + 1;
+    let earlier_step_number = step.requirement?.step + 1;
     if step.kind != OpKind::Read || case.knows_required_version(flow, step) {
         return None;
     }
 
     let reactions = [
-        ("retries", span_of(spec.retries.as_ref())),
-        ("fallback", span_of(spec.fallback.as_ref())),
+        ("retries", optional_span(spec.retries.as_ref())),
+        ("fallback", optional_span(spec.fallback.as_ref())),
         (
             "by_version",
-            span_of(spec.by_version.as_ref().filter(|flag| *flag.get_ref())),
+            optional_span(spec.by_version.as_ref().filter(|flag| *flag.get_ref())),
         ),
     ];
     let (key, span) = reactions
@@ -345,7 +352,7 @@ fn session_error(case: &Case, flow: &Flow, step: &FlowStep, spec: &StepSpec) -> 
         .find_map(|(key, span)| Some((key, span?)))?;
     Some(Diagnostic::new_with_help(
         format!(
-            "`{key}` needs to know the version from step {earlier}, which is in another session"
+            "`{key}` needs to know the version from step {earlier_step_number}, which is in another session"
         ),
         span,
         "if that step passes its version on, give both steps the same name: session = \"user\"",
@@ -368,8 +375,8 @@ fn batch_error(case: &Case, step: &FlowStep, spec: &StepSpec) -> Option<Diagnost
     })
 }
 
-fn fallback_error(case: &Case, step: &FlowStep, written: &StepSpec) -> Option<Diagnostic> {
-    let fallback = written.fallback.as_ref()?;
+fn fallback_error(case: &Case, step: &FlowStep, spec: &StepSpec) -> Option<Diagnostic> {
+    let fallback = spec.fallback.as_ref()?;
     let namespace = &case.namespaces[step.namespace];
     if step.kind != OpKind::Read {
         return Some(Diagnostic::unlabeled(
@@ -377,7 +384,7 @@ fn fallback_error(case: &Case, step: &FlowStep, written: &StepSpec) -> Option<Di
             fallback.span(),
         ));
     }
-    if namespace.policy.offers(*fallback.get_ref()) {
+    if namespace.policy.supports(*fallback.get_ref()) {
         return None;
     }
 
@@ -397,7 +404,7 @@ fn key_count(case: &Case, step: &FlowStep) -> usize {
 }
 
 fn item_count(case: &Case, step: &FlowStep) -> usize {
-    key_count(case, step) / usize::from(step.key.of)
+    key_count(case, step) / usize::from(step.key.keys_per_item)
 }
 
 /// The names that steps give to the keys in the namespace of this one: "`a`, `b`, no `key`".
@@ -416,7 +423,7 @@ fn key_names(case: &Case, step: &FlowStep) -> String {
 /// The error if the keys of a namespace cannot be divided evenly among their names.
 fn incomplete_item_error(case: &Case, step: &FlowStep, span: SourceRange) -> Option<Diagnostic> {
     let count = key_count(case, step);
-    let per_item = usize::from(step.key.of);
+    let per_item = usize::from(step.key.keys_per_item);
     if count.is_multiple_of(per_item) {
         return None;
     }
@@ -436,28 +443,28 @@ fn incomplete_item_error(case: &Case, step: &FlowStep, span: SourceRange) -> Opt
 }
 
 /// Rejects a step that must match an `earlier` one, if their keys can't be paired one to one.
-fn different_items_error(
+fn item_count_mismatch_error(
     case: &Case,
     earlier: &FlowStep,
     step: &FlowStep,
     span: SourceRange,
 ) -> Option<Diagnostic> {
-    let items_of = |step: &FlowStep| item_count(case, step);
-    if items_of(earlier) == items_of(step) {
+    let count_items = |step: &FlowStep| item_count(case, step);
+    if count_items(earlier) == count_items(step) {
         return None;
     }
 
-    let name_of = |step: &FlowStep| &case.namespaces[step.namespace].name;
-    let describe = |step: &FlowStep| match step.key.of {
-        1 => format!("`{}` has {}", name_of(step), items_of(step)),
+    let namespace_name = |step: &FlowStep| &case.namespaces[step.namespace].name;
+    let describe = |step: &FlowStep| match step.key.keys_per_item {
+        1 => format!("`{}` has {}", namespace_name(step), count_items(step)),
         _ => format!(
             "`{}` has {} for each name ({})",
-            name_of(step),
-            items_of(step),
+            namespace_name(step),
+            count_items(step),
             key_names(case, step)
         ),
     };
-    let needed = items_of(earlier) * usize::from(step.key.of);
+    let required_keys = count_items(earlier) * usize::from(step.key.keys_per_item);
     Some(Diagnostic::new_with_help(
         format!(
             "namespaces that change together need the same number of keys, but {} and {}",
@@ -466,8 +473,8 @@ fn different_items_error(
         ),
         span,
         format!(
-            "set keys.count = {needed} in `{}`, or add requires = \"nothing\"",
-            name_of(step)
+            "set keys.count = {required_keys} in `{}`, or add requires = \"nothing\"",
+            namespace_name(step)
         ),
     ))
 }
@@ -485,11 +492,13 @@ fn merging_error(
     }
 
     let namespaces = [earlier, step].map(|step| &case.namespaces[step.key.origin]);
-    let merging = namespaces.iter().find(|it| it.conflicts.merges())?;
+    let merging_namespace = namespaces
+        .iter()
+        .find(|namespace| namespace.conflicts.merges())?;
     Some(Diagnostic::new_with_help(
         format!(
             "the read needs one version, but `{}` merges its versions (`conflicts`)",
-            merging.name
+            merging_namespace.name
         ),
         span,
         "use a rule that does not merge, or set requires = \"nothing\"",

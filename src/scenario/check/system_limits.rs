@@ -3,12 +3,12 @@
 use itertools::Itertools;
 
 use edgelag_base::{Bytes, Duration, NamespaceIx, Rate};
-use edgelag_model::case::{Adjustable, Case, Namespace, Population};
+use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, Namespace};
 
 use crate::check::warnings::{Warning, key_in};
 
 /// Most distributions have some very short samples. Less than this share of them is ignored.
-const NOTABLE_SHARE: f64 = 0.01;
+const MIN_VIOLATION_FRACTION: f64 = 0.01;
 
 /// A limit that a namespace exceeds.
 #[derive(Clone, PartialEq, Debug)]
@@ -24,23 +24,23 @@ pub struct ExceededLimit {
 /// The published limits of its system that a namespace exceeds; empty if the scenario names none.
 pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     if case.namespaces.len() == 1 {
-        return describe_excesses(case, index, "");
+        return find_violations(case, index, "");
     }
     let name = &case.namespaces[index].name;
-    describe_excesses(case, index, &format!(" in \"{name}\""))
+    find_violations(case, index, &format!(" in \"{name}\""))
 }
 
 /// In each text, `scope` follows the value of the scenario.
-fn describe_excesses(case: &Case, index: NamespaceIx, scope: &str) -> Vec<ExceededLimit> {
+fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<ExceededLimit> {
     let namespace = &case.namespaces[index];
     let Some(limits) = &namespace.limits else {
         return Vec::new();
     };
 
-    let mut exceeded = Vec::new();
+    let mut violations = Vec::new();
     let mut report = |key, text| {
         let source = limits.source.clone();
-        exceeded.push(ExceededLimit { key, text, source });
+        violations.push(ExceededLimit { key, text, source });
     };
 
     let keys = namespace.catalog.count();
@@ -77,7 +77,7 @@ fn describe_excesses(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceed
     let placement = &namespace.placement;
     let regions = placement
         .replicas()
-        .unique_by(|&replica| placement.location_of(replica))
+        .unique_by(|&replica| placement.enclosing_location(replica))
         .count();
     if let Some(minimum) = limits.min_regions
         && regions < minimum
@@ -123,14 +123,14 @@ fn describe_excesses(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceed
         );
     }
 
-    exceeded
+    violations
 }
 
 /// Describes a TTL of the edge caches or of a trace that is shorter than `minimum`, if any.
 fn ttl_below(case: &Case, index: NamespaceIx, minimum: Duration) -> Option<String> {
     let namespace = &case.namespaces[index];
     let ttl = namespace.edge.as_ref()?.ttl.mean;
-    if ttl < minimum && !is_offered_bypass(namespace, ttl) {
+    if ttl < minimum && !is_supported_bypass(namespace, ttl) {
         return Some(format!("an edge TTL of {ttl}"));
     }
 
@@ -142,7 +142,7 @@ fn ttl_below(case: &Case, index: NamespaceIx, minimum: Duration) -> Option<Strin
 }
 
 /// Describes the values of these clients that expire sooner than `minimum`, if there are any.
-fn expiry_below(clients: &Population, minimum: Duration) -> Option<String> {
+fn expiry_below(clients: &ClientGroup, minimum: Duration) -> Option<String> {
     if let Some(trace) = &clients.trace
         && let Some(expiry) = trace.counts.shortest_expiry
         && expiry < minimum
@@ -155,16 +155,17 @@ fn expiry_below(clients: &Population, minimum: Duration) -> Option<String> {
         return (expiry < minimum).then(|| format!("an expiry of {expiry}"));
     }
 
-    let share = expires.share_below(minimum);
-    let percent = 100.0 * share;
-    (share >= NOTABLE_SHARE).then(|| format!("too short an expiry in {percent:.0}% of the writes"))
+    let fraction = expires.fraction_below(minimum);
+    let percent = 100.0 * fraction;
+    (fraction >= MIN_VIOLATION_FRACTION)
+        .then(|| format!("too short an expiry in {percent:.0}% of the writes"))
 }
 
 /// A TTL of zero stands for reads that bypass the caches, which a service may offer whatever its
 /// minimum TTL is.
-fn is_offered_bypass(namespace: &Namespace, ttl: Duration) -> bool {
+fn is_supported_bypass(namespace: &Namespace, ttl: Duration) -> bool {
     let adjustable = namespace.adjustable().unwrap_or_default();
-    ttl == Duration::ZERO && adjustable.contains(&Adjustable::Bypass)
+    ttl == Duration::ZERO && adjustable.contains(&AdjustableSetting::Bypass)
 }
 
 /// The writes per second to a namespace at the highest peak, or their mean if there is no peak.
@@ -173,18 +174,18 @@ fn highest_write_rate(case: &Case, index: NamespaceIx) -> f64 {
 
     let mut writes = 0.0;
     for stream in case.clients(index).flat_map(|clients| &clients.streams) {
-        let rate = peak.map_or(stream.per_second, |peak| case.rate_at(stream, peak));
-        writes += rate * stream.mix.share_of_writes();
+        let rate = peak.map_or(stream.per_second, |peak| case.rate_at_peak(stream, peak));
+        writes += rate * stream.mix.write_fraction();
     }
     writes
 }
 
 /// Warns of each limit that a namespace exceeds.
-pub(crate) fn beyond_limits(case: &Case) -> Vec<Warning> {
+pub(crate) fn system_limit_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (position, Namespace { name, .. }) in case.namespaces.iter().enumerate() {
         let index = NamespaceIx::from_position(position);
-        for ExceededLimit { key, text, source } in describe_excesses(case, index, "") {
+        for ExceededLimit { key, text, source } in find_violations(case, index, "") {
             warnings.push(Warning {
                 subject: format!("{key} of {name} in {source}"),
                 key: key_in("namespace", name, "system"),
@@ -226,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_have_few_digits_and_their_own_units() {
+    fn formats_decimal_and_binary_sizes() {
         let examples = [
             (64_000, "64 kB"),
             (5_000_000, "5 MB"),

@@ -5,7 +5,7 @@ use std::ops::Range;
 use edgelag_model::topology::locations_named;
 
 use super::patch::{Edit, Patch};
-use crate::resolve::{CommonInputs, locations_of_any_of};
+use crate::resolve::{CommonInputs, any_of_locations};
 use crate::spec::file::ScenarioFile;
 use crate::spec::locations::LocationNames;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, Value, parse_quoted_path, quoted};
@@ -21,7 +21,7 @@ pub struct AnyOf {
 }
 
 /// The loss of one location.
-pub(super) struct Loss {
+pub(super) struct LocationLoss {
     /// The name of the fault with that of the location, such as `outage=FRA`.
     pub(super) label: String,
     /// Replaces `any_of` by `at`.
@@ -29,11 +29,11 @@ pub(super) struct Loss {
 }
 
 /// The losses that a case asks for; none without `any_of`. `earlier_cases` count against the limit.
-pub(super) fn losses(
+pub(super) fn location_losses(
     document: &Document,
     earlier_cases: usize,
     common: &mut CommonInputs,
-) -> Result<Vec<Loss>, Diagnostics> {
+) -> Result<Vec<LocationLoss>, Diagnostics> {
     if document.get("fault").is_none() {
         return Ok(Vec::new());
     }
@@ -48,12 +48,13 @@ pub(super) fn losses(
 
     // Only a group is taken apart. A location is lost with all its nodes.
     let is_location = |name: &str| {
-        let mut own = file.locations.own.keys();
-        !locations_named(name).is_empty() || own.any(|it| it.get_ref() == name)
+        let mut custom_locations = file.locations.own.keys();
+        !locations_named(name).is_empty()
+            || custom_locations.any(|location| location.get_ref() == name)
     };
-    let members = locations_of_any_of(&file, document, common)?;
+    let members = any_of_locations(&file, document, common)?;
     let names = match any_of.get_ref() {
-        LocationNames::Several(list) => list.iter().map(|it| it.get_ref().clone()).collect(),
+        LocationNames::Several(list) => list.iter().map(|name| name.get_ref().clone()).collect(),
         LocationNames::One(name) if is_location(name) => vec![name.clone()],
         LocationNames::One(_) => members,
     };
@@ -79,7 +80,7 @@ pub(super) fn losses(
     let mut losses = Vec::new();
     for name in names {
         let edits = vec![edit("any_of", "off")?, edit("at", &name)?];
-        losses.push(Loss {
+        losses.push(LocationLoss {
             label: format!("{fault}={name}"),
             patch: Patch { edits },
         });

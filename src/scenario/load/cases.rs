@@ -6,31 +6,31 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 use itertools::Itertools;
 
-use edgelag_base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
+use edgelag_base::limits::{OPERATIONS_PER_CASE, OPERATIONS_PER_TRIAL};
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
-use edgelag_plan::{Times, has_timeline};
+use edgelag_plan::{TrialTimes, has_timeline};
 
-use super::any_of::{AnyOf, losses};
+use super::any_of::{AnyOf, location_losses};
 use super::comparison::{
-    check_comparable, check_same_objective, different_times_note, equal_variant_warnings,
-    overridden_key_note, uncompared_namespaces_note,
+    check_comparable, check_same_objective, duplicate_variant_warnings, overridden_key_note,
+    uncompared_namespaces_note, window_mismatch_note,
 };
 use super::content::{ContentHash, FileHashes};
-use super::drafts::{Draft, add_case_help};
-use super::misspelt_tables::suggest_names;
+use super::merged::{MergedScenario, add_case_help};
 use super::patch::Edit;
-use super::search::{Search, SearchPoint, SearchValue, Series, Unknown};
+use super::search::{Search, SearchPoint, SearchSeries, SearchValue, SearchVariable};
 use super::settings::Setting;
 use super::step_errors::clarify_step_errors;
 use super::sweep::{Axis, SweepPoint, combinations, join_labels, points, short_name};
-use super::system_values::values_of_case;
+use super::system_values::case_system_values;
+use super::table_typos::suggest_names;
 use super::{CaseInputs, SWEEP, Scenario, Variant};
 use crate::check::sample_advice::{explain_size, size_warning};
 use crate::check::system_limits::exceeded_limits;
 use crate::check::warnings::Warning;
 use crate::check::warnings::flows::flow_warnings;
-use crate::check::warnings::percentiles::unsure_percentiles;
+use crate::check::warnings::percentiles::percentile_warnings;
 use crate::resolve::plan::OVER_BUDGET;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
@@ -39,59 +39,60 @@ use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Notice, dotted};
 
 /// Resolves a case for each draft and each point of its sweep. With several drafts, the cases are
 /// the variants of a comparison. There must be at least one draft.
-pub(super) fn resolve_drafts(
-    drafts: &[Draft],
+pub(super) fn resolve_cases(
+    scenarios: &[MergedScenario],
     settings: &[Setting],
     policies: &CustomPolicies,
 ) -> Result<Scenario, LoadError> {
     let values: Vec<SearchValue> = settings.iter().filter_map(Setting::search_value).collect();
-    let scenario = resolve_with_times(drafts, &values, policies, Times::default())?;
+    let scenario = resolve_with_times(scenarios, &values, policies, TrialTimes::default())?;
 
     // Timelines can only be compared if they cover the same time. But a case of a search must be
     // the same in each step, whichever others are loaded with it.
     let timelines = scenario.cases.iter().filter(|case| has_timeline(case));
-    let times = timelines.map(Times::from_case);
+    let times = timelines.map(TrialTimes::from_case);
     if scenario.search.is_some() || times.clone().all_equal() {
         return Ok(scenario);
     }
-    let longest = times.fold(Times::default(), Times::max);
-    resolve_with_times(drafts, &values, policies, longest)
+    let longest = times.fold(TrialTimes::default(), TrialTimes::max);
+    resolve_with_times(scenarios, &values, policies, longest)
 }
 
 /// Resolves the drafts. The times that they leave out are at least `shared_times`.
 fn resolve_with_times(
-    drafts: &[Draft],
+    scenarios: &[MergedScenario],
     search_values: &[SearchValue],
     policies: &CustomPolicies,
-    shared_times: Times,
+    shared_times: TrialTimes,
 ) -> Result<Scenario, LoadError> {
-    let mut resolved = ResolvedCases {
-        is_comparison: drafts.len() > 1,
+    let mut builder = ScenarioBuilder {
+        is_comparison: scenarios.len() > 1,
         search_values: search_values.to_vec(),
-        ..ResolvedCases::default()
+        ..ScenarioBuilder::default()
     };
 
     // `common` caches files by their relative name. For a scenario in another folder, the same name
     // may mean another file, so that scenario needs a new cache.
     let mut hashes = Vec::new();
-    for neighbors in drafts.chunk_by(|a, b| std::ptr::addr_eq(a.files, b.files)) {
-        let file_hashes = FileHashes::new(neighbors[0].files);
+    for siblings in scenarios.chunk_by(|a, b| std::ptr::addr_eq(a.files, b.files)) {
+        let file_hashes = FileHashes::new(siblings[0].files);
         let open = |name: &str| file_hashes.open(name);
         let mut common = CommonInputs::new(&open, policies);
         common.shared_times = shared_times;
 
-        for draft in neighbors {
-            let first_case = resolved.cases.len();
-            resolved.add_draft(draft, &file_hashes, &mut common)?;
-            hashes.push(file_hashes.content_hash(&draft.to_toml(), &resolved.cases[first_case..]));
+        for scenario in siblings {
+            let first_case = builder.cases.len();
+            builder.add_scenario(scenario, &file_hashes, &mut common)?;
+            hashes
+                .push(file_hashes.content_hash(&scenario.to_toml(), &builder.cases[first_case..]));
         }
     }
-    resolved.into_scenario(drafts, ContentHash::for_all(&hashes))
+    builder.into_scenario(scenarios, ContentHash::combine(&hashes))
 }
 
 /// The cases so far, and what the scenario reports about them.
 #[derive(Default)]
-struct ResolvedCases {
+struct ScenarioBuilder {
     is_comparison: bool,
     search_values: Vec<SearchValue>,
     search: Option<Search>,
@@ -108,7 +109,7 @@ struct ResolvedCases {
     /// The seeds as written, before a comparison makes them equal.
     seeds: Vec<u64>,
     /// Whether any case states its duration.
-    states_duration: bool,
+    has_explicit_duration: bool,
     /// The document of the case with the most operations.
     largest: Option<(f64, Document)>,
     size_warning: Option<Notice>,
@@ -118,7 +119,7 @@ struct ResolvedCases {
 /// Where a case comes from. The label of the point is that of the case.
 #[derive(Clone)]
 struct CaseOrigin<'d, 'f> {
-    draft: &'d Draft<'f>,
+    scenario: &'d MergedScenario<'f>,
     /// The draft's text, including its sweep.
     source: Arc<Document>,
     point: SweepPoint,
@@ -126,145 +127,155 @@ struct CaseOrigin<'d, 'f> {
 
 impl CaseOrigin<'_, '_> {
     /// The errors of the case, with what its whole document adds to them.
-    fn failure(&self, errors: Diagnostics, document: &Document) -> LoadError {
+    fn load_error(&self, errors: Diagnostics, document: &Document) -> LoadError {
         let errors = with_unknown_names(errors, document);
         let errors = suggest_names(errors, document);
         let mut errors = clarify_step_errors(errors, document);
-        if self.draft.axes.iter().any(Axis::has_combinations) {
+        if self.scenario.axes.iter().any(Axis::has_combinations) {
             errors = combinations::add_help_for_roles(errors, document);
         }
-        document.failure(add_case_help(errors, &self.point.label))
+        document.load_error(add_case_help(errors, &self.point.label))
     }
 }
 
-impl ResolvedCases {
-    fn add_draft(
+impl ScenarioBuilder {
+    fn add_scenario(
         &mut self,
-        draft: &Draft,
+        scenario: &MergedScenario,
         file_hashes: &FileHashes,
         common: &mut CommonInputs,
     ) -> Result<(), LoadError> {
         let label = |axis: &Axis, index: usize| {
             format!(
                 "{}={}",
-                short_name(axis, &draft.axes),
+                short_name(axis, &scenario.axes),
                 axis.value_names[index]
             )
         };
-        let source = Arc::new(draft.with_sweep());
-        for mut point in points(&draft.axes, label) {
-            point.label = join_labels(&draft.name, &point.label);
-            let in_case = |error: Diagnostic| add_case_help(error.into(), &point.label);
-            let mut document = draft
-                .at_point(&point)
-                .map_err(|errors| draft.document.failure(add_case_help(errors, &point.label)))?;
+        let source = Arc::new(scenario.with_sweep());
+        for mut point in points(&scenario.axes, label) {
+            point.label = join_labels(&scenario.name, &point.label);
+            let with_case_help = |error: Diagnostic| add_case_help(error.into(), &point.label);
+            let mut document = scenario.at_point(&point).map_err(|errors| {
+                scenario
+                    .document
+                    .load_error(add_case_help(errors, &point.label))
+            })?;
 
-            let unknown = Unknown::take(&mut document, &draft.axes)
-                .and_then(|unknown| self.begin_series(unknown, &point.label, &document))
-                .map_err(|error| document.failure(in_case(error)))?;
+            let variable = SearchVariable::take(&mut document, &scenario.axes)
+                .and_then(|variable| self.start_series(variable, &point.label, &document))
+                .map_err(|error| document.load_error(with_case_help(error)))?;
             let origin = CaseOrigin {
-                draft,
+                scenario,
                 source: Arc::clone(&source),
                 point,
             };
-            match unknown {
-                Some(unknown) => {
-                    self.add_series(&origin, &unknown, &document, file_hashes, common)?;
+            match variable {
+                Some(variable) => {
+                    self.add_series(&origin, &variable, &document, file_hashes, common)?;
                 }
                 None => self.add_point(&origin, document, common)?,
             }
         }
 
-        self.warn(unsure_percentiles(source.root(), ""), &source);
+        self.warn(percentile_warnings(source.root(), ""), &source);
         Ok(())
     }
 
     /// Adds an empty series for a point that has an unknown. Either all points have the same one,
     /// or none has any.
-    fn begin_series(
+    fn start_series(
         &mut self,
-        unknown: Option<Unknown>,
+        variable: Option<SearchVariable>,
         label: &str,
         document: &Document,
-    ) -> Result<Option<Unknown>, Diagnostic> {
-        let Some(unknown) = unknown else {
+    ) -> Result<Option<SearchVariable>, Diagnostic> {
+        let Some(variable) = variable else {
             let Some(search) = &self.search else {
                 return Ok(None);
             };
             let message = format!("there is no `{}` to search for", search.setting);
             return Err(Diagnostic::unlabeled(
                 message,
-                document.span_of(search.key()),
+                document.span_at(search.key()),
             ));
         };
 
-        let minimize = unknown.key == "minimize";
+        let minimize = variable.key == "minimize";
         let search = self.search.get_or_insert_with(|| Search {
-            setting: unknown.setting.clone(),
+            setting: variable.setting.clone(),
             minimize,
             series: Vec::new(),
         });
         let follows_other_cases = search.series.is_empty() && !self.cases.is_empty();
-        if follows_other_cases || search.setting != unknown.setting || search.minimize != minimize {
+        if follows_other_cases || search.setting != variable.setting || search.minimize != minimize
+        {
             let message = "the cases have different objectives";
             let help = "set `minimize` or `maximize` once, for all cases";
-            return Err(Diagnostic::new_with_help(message, unknown.span, help));
+            return Err(Diagnostic::new_with_help(message, variable.span, help));
         }
 
-        search.series.push(Series {
+        search.series.push(SearchSeries {
             label: label.to_owned(),
-            scale: unknown.scale.clone(),
-            start: unknown.start.clone(),
+            scale: variable.scale.clone(),
+            start: variable.start.clone(),
             points: Vec::new(),
         });
-        Ok(Some(unknown))
+        Ok(Some(variable))
     }
 
     /// Adds a case for each requested value of the latest series.
     fn add_series(
         &mut self,
         origin: &CaseOrigin,
-        unknown: &Unknown,
+        variable: &SearchVariable,
         document: &Document,
         file_hashes: &FileHashes,
         common: &mut CommonInputs,
     ) -> Result<(), LoadError> {
-        let position = self.search.as_ref().map_or(0, |it| it.series.len() - 1);
+        let series_index = self
+            .search
+            .as_ref()
+            .map_or(0, |search| search.series.len() - 1);
 
         let mut points = Vec::new();
-        for value in unknown.values_of(position, &self.search_values) {
+        for value in variable.values_for(series_index, &self.search_values) {
             let mut document = document.clone();
-            let patch = unknown
+            let patch = variable
                 .set(&value, &mut document)
-                .map_err(|errors| document.failure(errors))?;
+                .map_err(|errors| document.load_error(errors))?;
 
             let mut origin = origin.clone();
-            origin.point.label = join_labels(&origin.point.label, &unknown.label(&value));
+            origin.point.label = join_labels(&origin.point.label, &variable.label(&value));
             origin.point.patch.extend(&patch);
             let text = document.to_toml();
 
             // Only the user's own value is an error. Any other one merely limits the search.
             let first = self.cases.len();
-            let refusal = if value == unknown.start {
+            let rejection = if value == variable.start {
                 None
             } else {
-                refusal_of(&document, common)
+                find_rejection(&document, common)
             };
-            if refusal.is_none() {
+            if rejection.is_none() {
                 self.add_point(&origin, document, common)?;
             }
 
             let content = file_hashes.content_hash(&text, &self.cases[first..]);
             points.push(SearchPoint {
                 value,
-                is_too_large: refusal.as_ref().is_some_and(|refusal| refusal.is_too_large),
-                cases: refusal.map_or(Ok(first..self.cases.len()), |refusal| Err(refusal.reason)),
+                is_too_large: rejection
+                    .as_ref()
+                    .is_some_and(|rejection| rejection.is_too_large),
+                cases: rejection.map_or(Ok(first..self.cases.len()), |rejection| {
+                    Err(rejection.reason)
+                }),
                 content: content.with_label(&origin.point.label),
             });
         }
 
         if let Some(search) = &mut self.search {
-            search.series[position].points = points;
+            search.series[series_index].points = points;
         }
         Ok(())
     }
@@ -277,13 +288,13 @@ impl ResolvedCases {
         common: &mut CommonInputs,
     ) -> Result<(), LoadError> {
         let first = self.cases.len();
-        let counted = if self.search_values.is_empty() {
+        let earlier_cases = if self.search_values.is_empty() {
             first
         } else {
             0
         };
-        let losses = losses(&document, counted, common)
-            .map_err(|errors| origin.failure(errors, &document))?;
+        let losses = location_losses(&document, earlier_cases, common)
+            .map_err(|errors| origin.load_error(errors, &document))?;
         if losses.is_empty() {
             return self.add_labeled_case(origin, document, common);
         }
@@ -294,8 +305,8 @@ impl ResolvedCases {
             origin.point.patch.extend(&loss.patch);
 
             let mut document = document.clone();
-            let applied = loss.patch.apply(document.root_mut());
-            applied.map_err(|error| origin.failure(error.into(), &document))?;
+            let result = loss.patch.apply(document.root_mut());
+            result.map_err(|error| origin.load_error(error.into(), &document))?;
             self.add_labeled_case(&origin, document, common)?;
         }
         self.any_of.push(AnyOf {
@@ -312,31 +323,31 @@ impl ResolvedCases {
         common: &mut CommonInputs,
     ) -> Result<(), LoadError> {
         let CaseOrigin {
-            draft,
+            scenario,
             source,
             point,
         } = origin;
         let label = &point.label;
         self.add_case(&mut document, label, common)
-            .map_err(|errors| origin.failure(errors, &document))?;
+            .map_err(|errors| origin.load_error(errors, &document))?;
 
-        let mut settings = settings_of_point(point);
+        let mut settings = point_settings(point);
         settings.extend(
             self.search
                 .as_ref()
                 .map(|search| format!("{}=off", search.key())),
         );
         self.inputs.push(CaseInputs {
-            system_values: values_of_case(&document),
-            presets: draft.systems.presets(),
-            unmodified_systems: draft.systems.unmodified(&document),
+            system_values: case_system_values(&document),
+            presets: scenario.systems.presets(),
+            unmodified_systems: scenario.systems.unmodified_namespaces(&document),
             settings,
             document: Arc::clone(source),
         });
 
         if self.is_comparison {
             self.variants.push(Variant {
-                is_in_table: *label == draft.variant,
+                is_in_table: *label == scenario.variant,
                 name: label.clone(),
                 merged_toml: document.to_toml(),
             });
@@ -356,8 +367,8 @@ impl ResolvedCases {
         let mut file: ScenarioFile = document.deserialize()?;
         check_systems_are_merged(&file)?;
         self.seeds.push(file.seed);
-        self.states_duration |= file.duration.is_some();
-        if self.pairs_trials() && self.share_seed(document)? {
+        self.has_explicit_duration |= file.duration.is_some();
+        if self.pairs_trials() && self.apply_common_seed(document)? {
             file = document.deserialize()?;
         }
 
@@ -377,7 +388,7 @@ impl ResolvedCases {
         if self
             .largest
             .as_ref()
-            .is_none_or(|(most, _)| operations > *most)
+            .is_none_or(|(max_operations, _)| operations > *max_operations)
         {
             self.largest = Some((operations, document.clone()));
         }
@@ -389,7 +400,7 @@ impl ResolvedCases {
         // Two cases may read a trace with different settings and still get the same rows. Share
         // those rows now, so that the copies do not pile up in memory.
         let last_two = self.cases.len().saturating_sub(2);
-        traces::share_content(&mut self.cases[last_two..]);
+        traces::deduplicate(&mut self.cases[last_two..]);
         Ok(())
     }
 
@@ -405,20 +416,20 @@ impl ResolvedCases {
 
     /// Gives the latest case the seed of the first one, so that their trials form pairs. Returns
     /// whether that has changed its document.
-    fn share_seed(&self, document: &mut Document) -> Result<bool, Diagnostics> {
+    fn apply_common_seed(&self, document: &mut Document) -> Result<bool, Diagnostics> {
         if self.seeds.last() == self.seeds.first() {
             return Ok(false);
         }
 
-        let first = self.seeds[0].to_string();
-        let (path, value) = document.parse_assignment("the first variant", "seed", &first)?;
+        let first_seed = self.seeds[0].to_string();
+        let (path, value) = document.parse_assignment("the first variant", "seed", &first_seed)?;
         Edit { path, value }.apply(document.root_mut())?;
         Ok(true)
     }
 
     fn into_scenario(
         mut self,
-        drafts: &[Draft],
+        scenarios: &[MergedScenario],
         content: ContentHash,
     ) -> Result<Scenario, LoadError> {
         let limits = self.limits.unwrap_or_default();
@@ -428,29 +439,37 @@ impl ResolvedCases {
             && self.search_values.is_empty()
         {
             check_operations(&self.cases, limits.operations, document)
-                .map_err(|error| document.failure(error))?;
+                .map_err(|error| document.load_error(error))?;
         }
 
-        let mut notes = notes_of_drafts(drafts);
+        let mut notes = collect_notes(scenarios);
         let mut axes = Vec::new();
         let mut merged_toml = String::new();
-        if let [draft] = drafts {
-            for (position, axis) in draft.axes.iter().enumerate() {
-                let indices = self.indices.iter().map(|it| it[position]).collect();
-                axes.push(axis.to_axis(short_name(axis, &draft.axes), indices));
+        if let [scenario] = scenarios {
+            for (position, axis) in scenario.axes.iter().enumerate() {
+                let indices = self
+                    .indices
+                    .iter()
+                    .map(|point_indices| point_indices[position])
+                    .collect();
+                axes.push(axis.to_axis(short_name(axis, &scenario.axes), indices));
             }
             axes.extend(self.search.as_ref().map(Search::to_axis));
-            merged_toml = draft.to_toml();
+            merged_toml = scenario.to_toml();
         } else if self.pairs_trials() {
             notes.extend(overridden_key_note("seed", &self.cases, &self.seeds));
-            if self.states_duration {
-                notes.extend(different_times_note(&self.cases));
+            if self.has_explicit_duration {
+                notes.extend(window_mismatch_note(&self.cases));
             }
             notes.extend(uncompared_namespaces_note(&self.cases));
-            self.warnings.extend(equal_variant_warnings(&self.variants));
+            self.warnings
+                .extend(duplicate_variant_warnings(&self.variants));
         }
 
-        let question = drafts.iter().map(|draft| &draft.question).all_equal_value();
+        let question = scenarios
+            .iter()
+            .map(|scenario| &scenario.question)
+            .all_equal_value();
         Ok(Scenario {
             title: self.titles.into_iter().exactly_one().unwrap_or_default(),
             question: question.ok().cloned().flatten().unwrap_or_default(),
@@ -460,7 +479,7 @@ impl ResolvedCases {
             variants: self.variants,
             any_of: self.any_of,
             search: self.search,
-            placements: drafts[0].placements.clone(),
+            placements: scenarios[0].placements.clone(),
             merged_toml,
 
             content,
@@ -478,12 +497,12 @@ impl ResolvedCases {
 }
 
 /// Why a search can't try a value.
-struct Refusal {
+struct Rejection {
     reason: String,
     is_too_large: bool,
 }
 
-fn refusal_of(document: &Document, common: &mut CommonInputs) -> Option<Refusal> {
+fn find_rejection(document: &Document, common: &mut CommonInputs) -> Option<Rejection> {
     let mut is_too_large = false;
     let mut resolve_alone = || -> Result<Case, Diagnostics> {
         let file: ScenarioFile = document.deserialize()?;
@@ -506,14 +525,14 @@ fn refusal_of(document: &Document, common: &mut CommonInputs) -> Option<Refusal>
         }
         Err(errors) => errors.iter().next()?.message.clone(),
     };
-    Some(Refusal {
+    Some(Rejection {
         is_too_large: is_too_large || reason == OVER_BUDGET,
         reason,
     })
 }
 
 /// The assignments that turn the text of a sweep into the case at this point.
-fn settings_of_point(point: &SweepPoint) -> Vec<String> {
+fn point_settings(point: &SweepPoint) -> Vec<String> {
     let mut settings = Vec::new();
     if !point.patch.edits.is_empty() {
         settings.push(format!("{SWEEP}={{}}"));
@@ -525,18 +544,18 @@ fn settings_of_point(point: &SweepPoint) -> Vec<String> {
 }
 
 /// Each note once, with the names of the drafts that have it.
-fn notes_of_drafts(drafts: &[Draft]) -> Vec<String> {
-    if let [only] = drafts {
+fn collect_notes(scenarios: &[MergedScenario]) -> Vec<String> {
+    if let [only] = scenarios {
         return only.notes.clone();
     }
 
     let mut names_by_note: IndexMap<&str, Vec<String>> = IndexMap::new();
-    for draft in drafts {
-        for note in &draft.notes {
+    for scenario in scenarios {
+        for note in &scenario.notes {
             names_by_note
                 .entry(note)
                 .or_default()
-                .push(format!("`{}`", draft.name));
+                .push(format!("`{}`", scenario.name));
         }
     }
 
@@ -566,13 +585,13 @@ fn check_systems_are_merged(file: &ScenarioFile) -> Result<(), Diagnostic> {
 /// Completes the cases of a scenario once all of them are resolved: equal traces are stored only
 /// once, and the cases share the limit of operations.
 fn finish_cases(cases: &mut [Case]) {
-    traces::share_content(cases);
-    divide_limit_of_operations(cases);
+    traces::deduplicate(cases);
+    split_operation_limit(cases);
 }
 
 /// Gives each case an equal share of `limits.operations`, which holds for the whole run. Each case
 /// has already divided it among its trials.
-fn divide_limit_of_operations(cases: &mut [Case]) {
+fn split_operation_limit(cases: &mut [Case]) {
     let count = cases.len() as u64;
     for case in cases {
         case.limits.operations /= count;
@@ -580,7 +599,7 @@ fn divide_limit_of_operations(cases: &mut [Case]) {
 }
 
 /// The position of the first case with the most work in a trial.
-fn position_of_largest(cases: &[Case]) -> usize {
+fn largest_case_index(cases: &[Case]) -> usize {
     let operations = cases.iter().map(Case::simulated_operations);
     operations
         .position_min_by(|a, b| b.total_cmp(a))
@@ -597,15 +616,15 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
         .sum();
     if operations <= limit {
         for case in cases {
-            check_countable(case, document)?;
+            check_counter_overflow(case, document)?;
         }
         return Ok(());
     }
 
     let message =
         format!("the run would have {operations:.1e} operations; the limit is {limit:.1e}");
-    let error = Diagnostic::unlabeled(message, document.span_of("duration"));
-    let largest = &cases[position_of_largest(cases)];
+    let error = Diagnostic::unlabeled(message, document.span_at("duration"));
+    let largest = &cases[largest_case_index(cases)];
     Err(explain_size(error, largest, document)
         .with_help(
             "shorten the duration, or reduce trials or isolated writes; this widens the intervals, \
@@ -617,32 +636,37 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
 }
 
 /// Rejects a case whose sample would stand for more operations than its counts can hold.
-fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
-    let refusal = |what: &str, operations: f64, most: f64, help: &str| {
+fn check_counter_overflow(case: &Case, document: &Document) -> Result<(), Diagnostic> {
+    let reject = |scope: &str, operations: f64, limit: f64, help: &str| {
         let message = format!(
-            "{what} would represent {operations:.1e} operations; at most {most:.0e} can be counted"
+            "{scope} would represent {operations:.1e} operations; at most {limit:.0e} can be counted"
         );
         Err(Diagnostic::new_with_help(
             message,
-            document.span_of("duration"),
+            document.span_at("duration"),
             help,
         ))
     };
 
-    let in_trial = case.operations();
-    if in_trial > COUNTED_IN_TRIAL {
-        return refusal(
+    let trial_operations = case.operations();
+    if trial_operations > OPERATIONS_PER_TRIAL {
+        return reject(
             "a trial",
-            in_trial,
-            COUNTED_IN_TRIAL,
+            trial_operations,
+            OPERATIONS_PER_TRIAL,
             "shorten the duration",
         );
     }
 
-    let in_case = in_trial * f64::from(case.rounds.first());
-    if in_case > COUNTED_IN_CASE {
+    let case_operations = trial_operations * f64::from(case.rounds.first());
+    if case_operations > OPERATIONS_PER_CASE {
         let help = "run fewer trials, or shorten the duration";
-        return refusal("the trials of a case", in_case, COUNTED_IN_CASE, help);
+        return reject(
+            "the trials of a case",
+            case_operations,
+            OPERATIONS_PER_CASE,
+            help,
+        );
     }
     Ok(())
 }

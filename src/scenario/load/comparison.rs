@@ -20,7 +20,7 @@ pub(super) fn check_same_objective(
     document: &Document,
 ) -> Result<(), Diagnostic> {
     let is_same = match (&case.objective, &first.objective) {
-        (Some(a), Some(b)) => a.selection == b.selection && a.minimize == b.minimize,
+        (Some(a), Some(b)) => a.selector == b.selector && a.minimize == b.minimize,
         (None, None) => true,
         _ => false,
     };
@@ -40,7 +40,7 @@ pub(super) fn check_same_objective(
     let help = "set `minimize` or `maximize` once, for all cases";
     Err(Diagnostic::new_with_help(
         message,
-        document.span_of(key),
+        document.span_at(key),
         help,
     ))
 }
@@ -70,7 +70,7 @@ pub(super) fn check_comparable(
         names.join(", "),
     );
     Err(
-        Diagnostic::new_with_help(message, document.span_of("namespace"), help)
+        Diagnostic::new_with_help(message, document.span_at("namespace"), help)
             .with_help(COMPARE_ON_HELP),
     )
 }
@@ -104,14 +104,14 @@ pub(super) fn overridden_key_note(key: &str, cases: &[Case], values: &[u64]) -> 
 }
 
 /// Warnings about entries of the table `variant` that do not differ.
-pub(super) fn equal_variant_warnings(variants: &[Variant]) -> Vec<Notice> {
-    let mut first_with_text: BTreeMap<&str, &str> = BTreeMap::new();
+pub(super) fn duplicate_variant_warnings(variants: &[Variant]) -> Vec<Notice> {
+    let mut first_name_by_toml: BTreeMap<&str, &str> = BTreeMap::new();
     let mut warnings = Vec::new();
     for Variant {
         name, merged_toml, ..
     } in variants.iter().filter(|variant| variant.is_in_table)
     {
-        let first = *first_with_text.entry(merged_toml).or_insert(name);
+        let first = *first_name_by_toml.entry(merged_toml).or_insert(name);
         if first != name {
             let message = format!("the variants `{first}` and `{name}` are identical");
             warnings.push(Notice::without_source(Severity::Warning, message));
@@ -121,11 +121,11 @@ pub(super) fn equal_variant_warnings(variants: &[Variant]) -> Vec<Notice> {
 }
 
 /// A note that the variants are measured over different times, if they are.
-pub(super) fn different_times_note(cases: &[Case]) -> Option<String> {
+pub(super) fn window_mismatch_note(cases: &[Case]) -> Option<String> {
     let first = cases.first()?;
-    let has_same_times =
+    let has_same_window =
         |case: &Case| case.warmup == first.warmup && case.duration == first.duration;
-    if cases.iter().all(has_same_times) {
+    if cases.iter().all(has_same_window) {
         return None;
     }
 

@@ -23,7 +23,7 @@ impl ContentHash {
     }
 
     /// The hash of several scenarios in this order.
-    pub(super) fn for_all(parts: &[ContentHash]) -> ContentHash {
+    pub(super) fn combine(parts: &[ContentHash]) -> ContentHash {
         let mut hash = Sha256::new();
         for ContentHash(part) in parts {
             hash.update(part);
@@ -59,16 +59,16 @@ impl<'f> FileHashes<'f> {
     /// by now, so every file that they depend on has been opened.
     pub(super) fn content_hash(&self, merged: &str, cases: &[Case]) -> ContentHash {
         let mut hash = Sha256::new();
-        add_part(&mut hash, without_limits(merged).as_bytes());
+        update_length_prefixed(&mut hash, without_limits(merged).as_bytes());
 
         for (name, file) in self.opened.borrow().iter() {
-            add_part(&mut hash, name.as_bytes());
-            add_part(&mut hash, &file.sha256_as_read().unwrap_or_default());
+            update_length_prefixed(&mut hash, name.as_bytes());
+            update_length_prefixed(&mut hash, &file.sha256_as_read().unwrap_or_default());
         }
 
-        for population in cases.iter().flat_map(|case| &case.populations) {
-            if let Some(trace) = &population.trace {
-                add_part(&mut hash, &trace.counts.fingerprint.to_le_bytes());
+        for client_group in cases.iter().flat_map(|case| &case.client_groups) {
+            if let Some(trace) = &client_group.trace {
+                update_length_prefixed(&mut hash, &trace.counts.fingerprint.to_le_bytes());
             }
         }
         ContentHash(hash.finalize().into())
@@ -76,7 +76,7 @@ impl<'f> FileHashes<'f> {
 }
 
 /// Hashes the length, too, so that moving bytes from one part to the next changes the hash.
-fn add_part(hash: &mut Sha256, part: &[u8]) {
+fn update_length_prefixed(hash: &mut Sha256, part: &[u8]) {
     hash.update((part.len() as u64).to_le_bytes());
     hash.update(part);
 }

@@ -10,7 +10,7 @@ use edgelag_model::replication::CustomPolicies;
 use edgelag_model::topology::locations_named;
 
 use super::comparison::COMPARE_ON_HELP;
-use super::drafts::Draft;
+use super::merged::MergedScenario;
 use super::workloads::{common_namespaces, workload_paths};
 use crate::check::size_limits::check_counts;
 use crate::resolve::{CommonInputs, resolve};
@@ -21,8 +21,8 @@ use crate::text::{Diagnostic, Document, Entry, Files, LoadError, Node, TEXT_STAR
 const MAX_LISTED: usize = 6;
 
 /// Checks that all scenarios have the workload of the first one.
-pub(super) fn check_equal_workloads(drafts: &[&Draft]) -> Result<(), LoadError> {
-    let Some((baseline, variants)) = drafts.split_first() else {
+pub(super) fn check_equal_workloads(scenarios: &[&MergedScenario]) -> Result<(), LoadError> {
+    let Some((baseline, variants)) = scenarios.split_first() else {
         return Ok(());
     };
 
@@ -30,7 +30,7 @@ pub(super) fn check_equal_workloads(drafts: &[&Draft]) -> Result<(), LoadError> 
         let differences = differing_paths(baseline, variant);
         if !differences.is_empty() {
             let error = different_workloads_error(baseline, variant, &differences);
-            return Err(variant.document.failure(error));
+            return Err(variant.document.load_error(error));
         }
     }
     Ok(())
@@ -38,8 +38,8 @@ pub(super) fn check_equal_workloads(drafts: &[&Draft]) -> Result<(), LoadError> 
 
 /// The error for a variant that differs from the baseline at one or more paths.
 fn different_workloads_error(
-    baseline: &Draft,
-    variant: &Draft,
+    baseline: &MergedScenario,
+    variant: &MergedScenario,
     differences: &[String],
 ) -> Diagnostic {
     let message = format!(
@@ -48,7 +48,7 @@ fn different_workloads_error(
     );
     let span = match variant.document.get(&differences[0]) {
         Some(value) => value.span.clone(),
-        None => variant.document.span_of("client"),
+        None => variant.document.span_at("client"),
     };
     let mut error = Diagnostic::unlabeled(message, span);
 
@@ -67,26 +67,26 @@ fn different_workloads_error(
         .with_help("to compare them anyway: --allow-different-workloads")
 }
 
-fn describe_value(draft: &Draft, path: &str) -> String {
-    match written_value(draft, path) {
-        Some(value) => format!("`{value}` in `{}`", draft.name),
-        None => format!("not set in `{}`", draft.name),
+fn describe_value(scenario: &MergedScenario, path: &str) -> String {
+    match inline_value(scenario, path) {
+        Some(value) => format!("`{value}` in `{}`", scenario.name),
+        None => format!("not set in `{}`", scenario.name),
     }
 }
 
-fn written_value(draft: &Draft, path: &str) -> Option<String> {
-    draft.document.get(path).map(Node::to_inline)
+fn inline_value(scenario: &MergedScenario, path: &str) -> Option<String> {
+    scenario.document.get(path).map(Node::to_inline)
 }
 
 /// The paths at which the workloads of two scenarios really differ.
 ///
 /// The result is empty if the scenarios have no namespace in common, or if either is invalid. A
 /// later check rejects such scenarios with a more helpful error.
-fn differing_paths(baseline: &Draft, variant: &Draft) -> Vec<String> {
+fn differing_paths(baseline: &MergedScenario, variant: &MergedScenario) -> Vec<String> {
     let namespaces = common_namespaces(&baseline.document, &variant.document);
     let mut paths = workload_paths(&baseline.document, &namespaces);
     paths.extend(workload_paths(&variant.document, &namespaces));
-    paths.retain(|path| written_value(baseline, path) != written_value(variant, path));
+    paths.retain(|path| inline_value(baseline, path) != inline_value(variant, path));
     if namespaces.is_empty() || paths.is_empty() {
         return Vec::new();
     }
@@ -133,8 +133,8 @@ fn differing_paths(baseline: &Draft, variant: &Draft) -> Vec<String> {
 /// Copies values from the scenario `source` into the scenario `target`, to see whether the resolved
 /// case changes.
 struct Substitution<'a> {
-    target: &'a Draft<'a>,
-    source: &'a Draft<'a>,
+    target: &'a MergedScenario<'a>,
+    source: &'a MergedScenario<'a>,
     /// The paths at which the values are written differently.
     paths: &'a IndexSet<String>,
 }

@@ -2,7 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 use edgelag_base::limits::EXTENDS_DEPTH;
 
 use crate::presets::{PRESET_PREFIX, preset_named};
@@ -15,18 +15,19 @@ pub(super) fn take_layers(
     name: &str,
     files: &Files,
 ) -> Result<Vec<Node>, LoadError> {
-    let mut chain = Chain::from_file(name);
+    let mut chain = ExtendsChain::from_file(name);
     let mut layers = Vec::new();
     let mut layer = document.take_root();
 
     while let Some(extends) = take_key(&mut layer, "extends") {
         layers.push(layer);
 
-        let fail =
-            |problem| document.failure(Diagnostic::from_problem(problem, extends.span.clone()));
+        let fail = |problem| {
+            document.load_error(Diagnostic::from_input_error(problem, extends.span.clone()))
+        };
         let name = extends
             .as_str()
-            .ok_or_else(|| fail(Problem::new("expected the path of a scenario file")))?;
+            .ok_or_else(|| fail(InputError::new("expected the path of a scenario file")))?;
         let path = chain.push(name).map_err(fail)?;
         let bytes = read_scenario_file(&path, files).map_err(fail)?;
         layer = document.include(Document::from_private_bytes(name, &bytes)?);
@@ -47,7 +48,7 @@ pub(super) fn take_key(node: &mut Node, key: &str) -> Option<Node> {
 
 /// A sequence of files in which each one builds on the next.
 #[derive(Default)]
-pub(super) struct Chain {
+pub(super) struct ExtendsChain {
     /// The names of the files as they are written, for messages.
     names: Vec<String>,
     /// The paths of the files, all relative to the folder of the scenario, so that they can be
@@ -55,10 +56,10 @@ pub(super) struct Chain {
     paths: Vec<PathBuf>,
 }
 
-impl Chain {
-    fn from_file(name: &str) -> Chain {
+impl ExtendsChain {
+    fn from_file(name: &str) -> ExtendsChain {
         let file_name = Path::new(name).file_name().unwrap_or_default();
-        Chain {
+        ExtendsChain {
             names: vec![name.to_owned()],
             paths: vec![PathBuf::from(file_name)],
         }
@@ -66,19 +67,19 @@ impl Chain {
 
     /// Adds the file that the last one calls `name`, and returns its path from the folder of the
     /// scenario. Fails if that closes a cycle, or makes the chain too long.
-    pub(super) fn push(&mut self, name: &str) -> Result<String, Problem> {
-        let folder = self.paths.last().and_then(|last| last.parent());
-        let path = normalized(&folder.unwrap_or(Path::new("")).join(name));
+    pub(super) fn push(&mut self, name: &str) -> Result<String, InputError> {
+        let directory = self.paths.last().and_then(|last| last.parent());
+        let path = normalize(&directory.unwrap_or(Path::new("")).join(name));
         self.names.push(name.to_owned());
         let names = self.names.join(" -> ");
 
         if self.paths.contains(&path) {
             let message = format!("scenarios extend each other in a cycle: {names}");
-            return Err(Problem::new(message));
+            return Err(InputError::new(message));
         }
         if self.names.len() > EXTENDS_DEPTH {
             let message = format!("more than {EXTENDS_DEPTH} scenarios extend each other: {names}");
-            return Err(Problem::new(message).help("merge some of them"));
+            return Err(InputError::new(message).help("merge some of them"));
         }
 
         let text = path.to_string_lossy().into_owned();
@@ -89,7 +90,7 @@ impl Chain {
 
 /// The path without `.` and `folder/..`. [`Files`] hides the file system, so symbolic links are
 /// taken for folders.
-fn normalized(path: &Path) -> PathBuf {
+fn normalize(path: &Path) -> PathBuf {
     let mut components = Vec::new();
     for component in path.components() {
         match (components.last(), component) {
@@ -103,7 +104,7 @@ fn normalized(path: &Path) -> PathBuf {
     components.into_iter().collect()
 }
 
-pub(super) fn read_scenario_file(path: &str, files: &Files) -> Result<Vec<u8>, Problem> {
+pub(super) fn read_scenario_file(path: &str, files: &Files) -> Result<Vec<u8>, InputError> {
     if !is_scenario_file(path) {
         let help = match preset_named(path.trim_start_matches(PRESET_PREFIX)) {
             Some(preset) => format!(
@@ -112,11 +113,11 @@ pub(super) fn read_scenario_file(path: &str, files: &Files) -> Result<Vec<u8>, P
             ),
             None => "use a file whose name ends in .toml".to_owned(),
         };
-        return Err(Problem::new(format!("`{path}` is not a scenario file")).help(help));
+        return Err(InputError::new(format!("`{path}` is not a scenario file")).help(help));
     }
     files(path)
         .and_then(|file| file.read_all().map_err(|error| error.to_string()))
-        .map_err(|reason| Problem::new(format!("cannot read `{path}`: {reason}")))
+        .map_err(|reason| InputError::new(format!("cannot read `{path}`: {reason}")))
 }
 
 /// Whether a name refers to a scenario file, rather than to a preset, a trace or a table.
@@ -138,9 +139,9 @@ mod tests {
 
     /// Reads `first.toml`, which extends `base`. `text_of` gives the text of a file by its path.
     /// Returns the message of the error, if any.
-    fn error_of_extending(base: &str, text_of: fn(&str) -> String) -> Option<String> {
+    fn extends_error(base: &str, read_file: fn(&str) -> String) -> Option<String> {
         let files = |path: &str| {
-            let text = text_of(&path.replace('\\', "/"));
+            let text = read_file(&path.replace('\\', "/"));
             Ok(SourceFile::new(move || {
                 Ok(Box::new(Cursor::new(text.clone())))
             }))
@@ -153,8 +154,8 @@ mod tests {
     }
 
     #[test]
-    fn equal_references_to_different_files_are_no_cycle() {
-        let error = error_of_extending("../base.toml", |path| match path {
+    fn same_relative_path_to_different_files_is_not_cycle() {
+        let error = extends_error("../base.toml", |path| match path {
             "../base.toml" => "extends = '../base.toml'".to_owned(),
             "../../base.toml" => "seed = 1".to_owned(),
             _ => panic!("{path}"),
@@ -163,8 +164,8 @@ mod tests {
     }
 
     #[test]
-    fn different_references_to_one_file_are_a_cycle() {
-        let error = error_of_extending("sub/a.toml", |_| "extends = '../first.toml'".to_owned());
+    fn detects_cycle_through_different_relative_paths() {
+        let error = extends_error("sub/a.toml", |_| "extends = '../first.toml'".to_owned());
         assert_eq!(
             error.unwrap(),
             "scenarios extend each other in a cycle: first.toml -> sub/a.toml -> ../first.toml"
@@ -172,8 +173,8 @@ mod tests {
     }
 
     #[test]
-    fn a_chain_that_is_too_long_is_no_cycle() {
-        let error = error_of_extending("a.toml", |path| format!("extends = 'a{path}'"));
+    fn long_chain_reports_depth_limit() {
+        let error = extends_error("a.toml", |path| format!("extends = 'a{path}'"));
 
         let mut expected = "more than 16 scenarios extend each other: first.toml".to_owned();
         for length in 1..=16 {

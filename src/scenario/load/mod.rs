@@ -5,11 +5,10 @@ mod any_of;
 mod cases;
 mod comparison;
 mod content;
-mod drafts;
 mod equal_workloads;
 mod extends;
-mod flagged;
-mod misspelt_tables;
+mod merged;
+mod overrides;
 mod patch;
 mod placements;
 mod provenance;
@@ -24,6 +23,7 @@ mod step_errors;
 mod sweep;
 mod system_values;
 mod systems;
+mod table_typos;
 mod topics;
 mod variants;
 mod warnings;
@@ -39,19 +39,19 @@ use edgelag_model::replication::CustomPolicies;
 use crate::presets::Preset;
 use crate::spec::file::LimitsSpec;
 use crate::text::{Diagnostics, Document, Files, LoadError, Notice};
-use cases::resolve_drafts;
-use drafts::Layers;
+use cases::resolve_cases;
+use merged::Layers;
 
 pub use any_of::AnyOf;
 pub use content::ContentHash;
 pub use extends::is_scenario_file;
 pub use placements::{Placements, Shortlist};
 pub use provenance::merged_toml_with_sources;
-pub use quantity::Scale;
-pub use search::{Search, SearchNumber, SearchPoint, SearchValue, Series};
+pub use quantity::SettingScale;
+pub use search::{Search, SearchNumber, SearchPoint, SearchSeries, SearchValue};
 pub use settings::Setting;
 pub use single_case::SingleCase;
-pub use system_values::{SystemValue, values_of_preset};
+pub use system_values::{SystemValue, preset_system_values};
 pub use topics::Topic;
 
 // The top-level tables that this module reads and removes. `ScenarioFile` does not know them.
@@ -112,18 +112,20 @@ pub struct CaseInputs {
 
 impl Scenario {
     /// Returns the placements to search, unless a search has already chosen the cases.
-    pub fn open_placements(&self) -> Option<&Placements> {
+    pub fn pending_placements(&self) -> Option<&Placements> {
         self.placements
             .as_ref()
             .filter(|placements| placements.tried == 0)
     }
 
     /// The group of `any_of` to which the case at this index belongs, if any.
-    pub fn any_of_at(&self, index: usize) -> Option<&AnyOf> {
-        let group = self.any_of.partition_point(|it| it.cases.end <= index);
+    pub fn any_of_group(&self, index: usize) -> Option<&AnyOf> {
+        let group_index = self
+            .any_of
+            .partition_point(|group| group.cases.end <= index);
         self.any_of
-            .get(group)
-            .filter(|it| it.cases.contains(&index))
+            .get(group_index)
+            .filter(|group| group.cases.contains(&index))
     }
 }
 
@@ -165,8 +167,8 @@ pub fn load_with_policies(
     policies: &CustomPolicies,
 ) -> Result<Scenario, LoadError> {
     let layers = Layers::read(&SourceText::new(name, bytes, files), settings)?;
-    let drafts = layers.drafts("", files)?;
-    resolve_drafts(&drafts, settings, policies)
+    let scenarios = layers.scenarios("", files)?;
+    resolve_cases(&scenarios, settings, policies)
 }
 
 /// The text of a scenario, not yet parsed.
@@ -196,7 +198,7 @@ impl<'a> SourceText<'a> {
 
 /// Whether compared scenarios may have different workloads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Workloads {
+pub enum WorkloadPolicy {
     /// Different clients, keys, locations, networks or faults are an error.
     Equal,
     /// The workloads may differ in any way.
@@ -210,24 +212,24 @@ pub enum Workloads {
 pub fn load_side_by_side(
     texts: &[SourceText],
     settings: &[Setting],
-    allowed: Workloads,
+    workload_policy: WorkloadPolicy,
 ) -> Result<Scenario, LoadError> {
-    let mut drafts = Vec::new();
-    let mut first_of_each = Vec::new();
+    let mut scenarios = Vec::new();
+    let mut first_indices = Vec::new();
     for text in texts {
-        first_of_each.push(drafts.len());
-        drafts.extend(Layers::read(text, settings)?.drafts(text.name, text.files)?);
+        first_indices.push(scenarios.len());
+        scenarios.extend(Layers::read(text, settings)?.scenarios(text.name, text.files)?);
     }
 
-    if allowed == Workloads::Equal {
-        let firsts: Vec<_> = first_of_each
+    if workload_policy == WorkloadPolicy::Equal {
+        let first_variants: Vec<_> = first_indices
             .into_iter()
-            .map(|index| &drafts[index])
+            .map(|index| &scenarios[index])
             .collect();
-        equal_workloads::check_equal_workloads(&firsts)?;
+        equal_workloads::check_equal_workloads(&first_variants)?;
     }
 
-    resolve_drafts(&drafts, settings, &CustomPolicies::new())
+    resolve_cases(&scenarios, settings, &CustomPolicies::new())
 }
 
 /// Reads only the table `limits`. It is read first, because it bounds the work of reading

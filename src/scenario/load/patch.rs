@@ -93,7 +93,7 @@ fn check_path(path: &[Segment], scenario: &Shape) -> Result<(), Diagnostic> {
     let mut shape = scenario.clone();
     for (parent, segment) in path.iter().tuple_windows() {
         shape = shape.child(&parent.key);
-        if shape.is_part_of_whole(&segment.key) {
+        if shape.is_in_atomic_table(&segment.key) {
             let message = format!("`{}` can only be changed as a whole", parent.key);
             let help = format!("list all of its entries: {}={{ … }}", parent.key);
             return Err(Diagnostic::new_with_help(
@@ -169,7 +169,7 @@ fn merge_tables(lower: &mut Table, upper: Table, shape: &Shape) -> Result<(), Di
 /// Merges `upper` into `lower`, which are values of `key`.
 fn merge(key: &str, lower: &mut Node, mut upper: Node, shape: &Shape) -> Result<(), Diagnostic> {
     // A short form for several keys stands for the whole table, so it replaces a long one.
-    let fields = shape.short_for();
+    let fields = shape.shorthand_keys();
     match (shape.is_long_form(lower), shape.is_long_form(&upper)) {
         (false, true) if !fields.is_empty() => expand_short_form(lower, &fields),
         (true, false) if fields.len() == 1 => expand_short_form(&mut upper, &fields),
@@ -183,7 +183,7 @@ fn merge(key: &str, lower: &mut Node, mut upper: Node, shape: &Shape) -> Result<
         {
             merge_tables(lower, upper, shape)
         }
-        (Value::Array(items), Value::Table(upper)) if numbers_elements(&upper, shape) => {
+        (Value::Array(items), Value::Table(upper)) if is_element_patch(&upper, shape) => {
             merge_elements(key, items, upper, shape)
         }
         (lower, upper) => {
@@ -202,7 +202,7 @@ fn expand_short_form(node: &mut Node, fields: &[&str]) {
 }
 
 /// Whether a table over a list changes elements of it, as `steps.2.keep = "1h"` does.
-fn numbers_elements(table: &Table, shape: &Shape) -> bool {
+fn is_element_patch(table: &Table, shape: &Shape) -> bool {
     let is_number = |entry: &Entry| entry.key.parse::<usize>().is_ok();
     !table.is_empty() && (shape.is_list() || table.iter().all(is_number))
 }

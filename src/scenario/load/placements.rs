@@ -6,11 +6,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::sweep::combinations::Combinations;
-use super::sweep::{AxisSource, named_by_value};
+use super::sweep::{AxisSource, named_value_table};
 use crate::text::Diagnostics;
 
 /// Up to this many combinations are all run as cases.
-const MAX_CASES: u64 = 100;
+const MAX_EXHAUSTIVE_CASES: u64 = 100;
 
 /// The placements among which a search chooses.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -37,7 +37,7 @@ pub struct Shortlist {
 impl Placements {
     /// Replaces the combinations of an axis by the shortlist or, if that is empty, by the first one.
     /// `None` if they are few enough to stay.
-    pub(super) fn shorten(
+    pub(super) fn apply_shortlist(
         axis: &mut AxisSource,
         shortlist: &Shortlist,
     ) -> Result<Option<Placements>, Diagnostics> {
@@ -48,7 +48,7 @@ impl Placements {
             count: combinations.count().unwrap_or(u64::MAX),
             tried: shortlist.tried,
         };
-        if placements.count <= MAX_CASES {
+        if placements.count <= MAX_EXHAUSTIVE_CASES {
             return Ok(None);
         }
 
@@ -57,7 +57,7 @@ impl Placements {
             chosen.push(placements.first());
         }
         let lists = chosen.iter().map(|positions| combinations.list(positions));
-        axis.values = named_by_value(lists, &axis.values.span);
+        axis.values = named_value_table(lists, &axis.values.span);
         Ok(Some(placements))
     }
 

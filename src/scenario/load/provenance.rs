@@ -3,10 +3,10 @@
 use itertools::Itertools;
 
 use super::SourceText;
-use super::drafts::Layers;
+use super::merged::Layers;
 use super::settings::Setting;
 use crate::text::{
-    Document, Files, LoadError, Located, Node, SourceMap, SourceRange, line_number, quoted,
+    Document, Files, LoadError, Node, SourceMap, SourceRange, SourceSpan, line_number, quoted,
 };
 
 /// The width to which assignments are padded, so that the comments after them line up.
@@ -24,15 +24,16 @@ pub fn merged_toml_with_sources(
     settings: &[Setting],
     files: &Files,
 ) -> Result<String, LoadError> {
-    let drafts = Layers::read(&SourceText::new(name, bytes, files), settings)?.drafts("", files)?;
-    if let [only] = &drafts[..] {
+    let scenarios =
+        Layers::read(&SourceText::new(name, bytes, files), settings)?.scenarios("", files)?;
+    if let [only] = &scenarios[..] {
         return Ok(values_with_sources(&only.with_sweep()));
     }
 
     let mut text = String::new();
-    for draft in drafts {
-        let values = values_with_sources(&draft.with_sweep());
-        text.push_str(&format!("# {}\n\n{values}\n", draft.name));
+    for scenario in scenarios {
+        let values = values_with_sources(&scenario.with_sweep());
+        text.push_str(&format!("# {}\n\n{values}\n", scenario.name));
     }
     Ok(text)
 }
@@ -73,7 +74,7 @@ fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap)
 /// Names the source text in which a span lies. The line number is added if that text has several
 /// lines.
 fn describe_source(span: &SourceRange, sources: &SourceMap) -> String {
-    let Some(Located { name, text, range }) = sources.locate(span) else {
+    let Some(SourceSpan { name, text, range }) = sources.locate(span) else {
         return String::new();
     };
 

@@ -46,8 +46,8 @@ impl BaseQuantity {
         {
             return Some(Self::new(percent / 100.0, DIMENSIONLESS));
         }
-        if let Ok(span) = parse_quantity::<Duration>(text) {
-            return Some(Self::new(span.as_secs_f64(), SECONDS));
+        if let Ok(duration) = parse_quantity::<Duration>(text) {
+            return Some(Self::new(duration.as_secs_f64(), SECONDS));
         }
         if let Ok(rate) = parse_quantity::<Rate>(text) {
             return Some(Self::new(rate.as_per_second(), "1/s"));
@@ -55,8 +55,8 @@ impl BaseQuantity {
         if let Ok(bytes) = parse_quantity::<Bytes>(text) {
             return Some(Self::new(bytes.as_u64() as f64, "B"));
         }
-        if let Ok(multiple) = parse_quantity::<Multiplier>(text) {
-            return Some(Self::new(multiple.as_f64(), DIMENSIONLESS));
+        if let Ok(multiplier) = parse_quantity::<Multiplier>(text) {
+            return Some(Self::new(multiplier.as_f64(), DIMENSIONLESS));
         }
         None
     }
@@ -142,7 +142,7 @@ impl WrittenQuantity {
     }
 
     /// Converts the number to the unit of `target`; `None` if that measures another quantity.
-    pub(super) fn in_unit_of(&self, target: &WrittenQuantity) -> Option<WrittenQuantity> {
+    pub(super) fn convert_to(&self, target: &WrittenQuantity) -> Option<WrittenQuantity> {
         // The size of the target unit is found by converting a sample to the base unit. That
         // conversion rounds to whole bytes or nanoseconds, so a sample of 1,000 units gives a more
         // precise size than a sample of one unit.
@@ -158,17 +158,14 @@ impl WrittenQuantity {
             return None;
         }
 
-        let size_of_unit = sample.number / SAMPLE;
-        Some(Self::new(
-            value.number / size_of_unit,
-            target.notation.clone(),
-        ))
+        let unit_size = sample.number / SAMPLE;
+        Some(Self::new(value.number / unit_size, target.notation.clone()))
     }
 }
 
 /// How the values of a numeric setting are written.
 #[derive(Clone, PartialEq, Debug)]
-pub enum Scale {
+pub enum SettingScale {
     /// As whole numbers.
     Integer,
     /// As durations, each in the unit that suits its length.
@@ -182,20 +179,20 @@ pub enum Scale {
     },
 }
 
-impl Scale {
+impl SettingScale {
     /// The scale of a key that has this value.
-    pub(super) fn from_example(text: &str, is_integer: bool) -> Option<Scale> {
+    pub(super) fn from_example(text: &str, is_integer: bool) -> Option<SettingScale> {
         let (_, suffix) = split_number(text)?;
         if BaseQuantity::parse_any(text)?.unit == SECONDS {
-            return Some(Scale::Duration);
+            return Some(SettingScale::Duration);
         }
         if is_integer && suffix.is_empty() {
-            return Some(Scale::Integer);
+            return Some(SettingScale::Integer);
         }
 
         // A single unit could be rounded to whole bytes.
         let thousand = BaseQuantity::parse_any(&format!("1000{suffix}"))?;
-        Some(Scale::Unit {
+        Some(SettingScale::Unit {
             suffix: suffix.to_owned(),
             size: thousand.number / 1e3,
         })
@@ -203,20 +200,20 @@ impl Scale {
 
     /// Writes the roundest value that is within a factor of `tolerance` of a number in the base
     /// unit, or else the nearest one.
-    pub fn write_near(&self, number: f64, tolerance: f64) -> String {
+    pub fn format_rounded(&self, number: f64, tolerance: f64) -> String {
         const MAX_DIGITS: usize = 4;
 
         let (size, suffix) = match self {
-            Scale::Integer => (1.0, ""),
-            Scale::Duration if number < 1.0 => (1e-3, "ms"),
-            Scale::Duration if number < 600.0 => (1.0, "s"),
-            Scale::Duration if number < 7_200.0 => (60.0, "min"),
-            Scale::Duration => (3_600.0, "h"),
-            Scale::Unit { suffix, size } => (*size, suffix.as_str()),
+            SettingScale::Integer => (1.0, ""),
+            SettingScale::Duration if number < 1.0 => (1e-3, "ms"),
+            SettingScale::Duration if number < 600.0 => (1.0, "s"),
+            SettingScale::Duration if number < 7_200.0 => (60.0, "min"),
+            SettingScale::Duration => (3_600.0, "h"),
+            SettingScale::Unit { suffix, size } => (*size, suffix.as_str()),
         };
         let exact = number / size;
         let with_digits = |digits| match self {
-            Scale::Integer => round_to_digits(exact, digits).round(),
+            SettingScale::Integer => round_to_digits(exact, digits).round(),
             _ => round_to_digits(exact, digits),
         };
 

@@ -34,7 +34,7 @@ const BACKUP_KEYS: [&str; 4] = ["mode", "acknowledge", "fence_after", "wipes_bac
 const MIN_CONSENSUS_NODES: u32 = 3;
 
 /// The policies whose only replica is an origin, which has no copies elsewhere.
-const POLICIES_OF_ORIGINS: [&str; 2] = ["single", "stores"];
+const ORIGIN_POLICIES: [&str; 2] = ["single", "stores"];
 
 /// The new locations that each old location moves to, by its canonical name; none if it is dropped.
 type Successors = BTreeMap<String, Vec<String>>;
@@ -43,7 +43,7 @@ type Successors = BTreeMap<String, Vec<String>>;
 struct Region {
     /// The name as the user wrote it.
     name: String,
-    written_at: SourceRange,
+    span: SourceRange,
 }
 
 /// The number of replicas in each location or group.
@@ -72,9 +72,9 @@ pub(super) fn move_replicas(
     let mut mover = Mover {
         document,
         regions: &regions,
-        option: list.span,
+        request_span: list.span,
         keeps_user_settings: false,
-        remarks: IndexMap::new(),
+        notes: IndexMap::new(),
     };
     let mut all_successors = Successors::new();
     for namespace in &namespaces {
@@ -84,11 +84,15 @@ pub(super) fn move_replicas(
     }
     mover.move_sites_and_links(&all_successors)?;
 
-    for (remark, subjects) in mover.remarks {
-        if subjects.len() > 1 && subjects == namespaces {
-            notes.push(format!("each namespace {remark}"));
+    for (note, affected_namespaces) in mover.notes {
+        if affected_namespaces.len() > 1 && affected_namespaces == namespaces {
+            notes.push(format!("each namespace {note}"));
         } else {
-            notes.extend(subjects.iter().map(|name| format!("`{name}` {remark}")));
+            notes.extend(
+                affected_namespaces
+                    .iter()
+                    .map(|name| format!("`{name}` {note}")),
+            );
         }
     }
     Ok(notes)
@@ -104,53 +108,53 @@ pub(super) fn follow_replicas(
     preset_replicas: &Node,
 ) -> Result<(), Diagnostics> {
     let path = format!("namespace.{namespace}.replicas");
-    let Some(written) = document
+    let Some(user_replicas) = document
         .get(&path)
         .filter(|node| node.span != preset_replicas.span)
         .cloned()
     else {
         return Ok(());
     };
-    let mut requested = layout_at(document, &path);
-    if requested.is_empty() || requested.values().any(|&count| count == 0) {
+    let mut requested_layout = layout_at(document, &path);
+    if requested_layout.is_empty() || requested_layout.values().any(|&count| count == 0) {
         // The resolver reports the error.
         return Ok(());
     }
 
-    let mut listed = written
+    let mut listed_regions = user_replicas
         .as_array()
         .and_then(|items| read_regions(items, document).ok());
-    if let Some(index) =
-        own_leader(document, namespace).and_then(|leader| requested.get_index_of(&leader))
+    if let Some(index) = user_leader_location(document, namespace)
+        .and_then(|leader| requested_layout.get_index_of(&leader))
     {
-        requested.move_index(index, 0);
-        if let Some(regions) = &mut listed {
+        requested_layout.move_index(index, 0);
+        if let Some(regions) = &mut listed_regions {
             regions[..=index].rotate_right(1);
         }
     }
 
-    document.set_value(&path, &written.span, preset_replicas.clone())?;
+    document.set_value(&path, &user_replicas.span, preset_replicas.clone())?;
     let mut mover = Mover {
         document,
-        regions: listed.as_deref().unwrap_or_default(),
-        option: written.span.clone(),
+        regions: listed_regions.as_deref().unwrap_or_default(),
+        request_span: user_replicas.span.clone(),
         keeps_user_settings: true,
-        remarks: IndexMap::new(),
+        notes: IndexMap::new(),
     };
 
     // Unlike a flag that applies to several systems, this key never loses a location.
     let would_drop_locations = mover.regions.len() > 1 && mover.is_central(namespace);
-    if listed.is_some() && !would_drop_locations {
+    if listed_regions.is_some() && !would_drop_locations {
         mover.move_namespace(namespace)?;
         return Ok(());
     }
 
-    mover.adapt_policy(namespace, &requested)?;
-    document.set_value(&path, &written.span.clone(), written)
+    mover.adapt_policy(namespace, &requested_layout)?;
+    document.set_value(&path, &user_replicas.span.clone(), user_replicas)
 }
 
 /// Returns the location of the leader that the user named, if any.
-fn own_leader(document: &Document, namespace: &str) -> Option<String> {
+fn user_leader_location(document: &Document, namespace: &str) -> Option<String> {
     let leader = LEADER_KEYS
         .iter()
         .filter_map(|key| document.get(&format!("namespace.{namespace}.replication.{key}")))
@@ -176,7 +180,7 @@ pub(super) fn inherited_layout_paths(document: &Document, namespace: &str) -> Ve
         .chain(BACKUP_KEYS.map(|key| format!("primary-backup.{key}")));
 
     keys.map(|key| format!("namespace.{namespace}.replication.{key}"))
-        .filter(|path| document.is_in_preset(&document.span_of(path)))
+        .filter(|path| document.is_in_preset(&document.span_at(path)))
         .collect()
 }
 
@@ -192,23 +196,24 @@ fn is_placed_by_vendor(namespace: &str, document: &Document) -> bool {
 fn read_regions(items: &[Node], document: &Document) -> Result<Vec<Region>, Diagnostic> {
     let mut regions: Vec<Region> = Vec::new();
     for item in items {
-        let written_at = item.span.clone();
+        let span = item.span.clone();
         let Some(name) = item.as_str().filter(|name| !is_group(name, document)) else {
             let help = "use cities or cloud regions, such as FRA,aws:us-east-1";
             return Err(Diagnostic::new_with_help(
                 "expected one location",
-                written_at,
+                span,
                 help,
             ));
         };
-        let is_same =
-            |span: &Region| canonical_name(&span.name, document) == canonical_name(name, document);
+        let is_same = |region: &Region| {
+            canonical_name(&region.name, document) == canonical_name(name, document)
+        };
         if regions.iter().any(is_same) {
             let message = format!("`{name}` is listed twice");
-            return Err(Diagnostic::unlabeled(message, written_at));
+            return Err(Diagnostic::unlabeled(message, span));
         }
         let name = name.to_owned();
-        regions.push(Region { name, written_at });
+        regions.push(Region { name, span });
     }
     Ok(regions)
 }
@@ -217,7 +222,7 @@ fn read_regions(items: &[Node], document: &Document) -> Result<Vec<Region>, Diag
 /// Other names stay as they are; unknown ones are reported when the case is resolved.
 fn canonical_name(name: &str, document: &Document) -> String {
     let built_in = |name| match topology::locations_named(name)[..] {
-        [location] if !is_own(name, document) => Some(location.name),
+        [location] if !is_custom_location(name, document) => Some(location.name),
         _ => None,
     };
     let node = || {
@@ -229,13 +234,13 @@ fn canonical_name(name: &str, document: &Document) -> String {
     canonical.unwrap_or_else(|| name.to_owned())
 }
 
-fn is_own(name: &str, document: &Document) -> bool {
+fn is_custom_location(name: &str, document: &Document) -> bool {
     let path = format!("locations.own.{}", quoted(name));
     document.get(&path).is_some()
 }
 
 fn is_group(name: &str, document: &Document) -> bool {
-    let is_territory = Territory::from_name(name).is_some() && !is_own(name, document);
+    let is_territory = Territory::from_name(name).is_some() && !is_custom_location(name, document);
     matches!(name, "edges" | "replicas" | "all") || is_territory
 }
 
@@ -244,11 +249,11 @@ struct Mover<'a> {
     document: &'a mut Document,
     regions: &'a [Region],
     /// Where the option is written. All new values come from there.
-    option: SourceRange,
+    request_span: SourceRange,
     /// Whether only a preset's settings move, because the user's already refer to the new replicas.
     keeps_user_settings: bool,
     /// Notes without their subject, each with the namespaces that it is about.
-    remarks: IndexMap<String, Vec<String>>,
+    notes: IndexMap<String, Vec<String>>,
 }
 
 impl Mover<'_> {
@@ -257,7 +262,7 @@ impl Mover<'_> {
             groups, locations, ..
         } = self.old_layout(namespace);
         if locations.is_empty() {
-            self.remark(
+            self.record_note(
                 namespace,
                 "cannot be moved: its replicas are not listed by location",
             );
@@ -268,17 +273,17 @@ impl Mover<'_> {
         if self.is_central(namespace) && regions.len() > 1 {
             regions = &regions[..1];
             let only = &regions[0].name;
-            self.remark(
+            self.record_note(
                 namespace,
                 &format!("is stored in one region, so it moves to {only} only"),
             );
         }
         if !groups.is_empty() {
             let groups = groups.keys().join("`, `");
-            self.remark(namespace, &format!("also keeps its replicas at `{groups}`"));
+            self.record_note(namespace, &format!("also keeps its replicas at `{groups}`"));
         }
 
-        let mut new = self.nodes_in(regions, namespace);
+        let mut new = self.allocate_nodes(regions, namespace);
         new.extend(groups);
         let successors = self.adapt_policy(namespace, &new)?;
         self.set(
@@ -293,14 +298,14 @@ impl Mover<'_> {
             layout_at(self.document, &format!("namespace.{namespace}.replicas"))
                 .into_iter()
                 .partition(|(name, _)| is_group(name, self.document));
-        let with_data = self.sort_by_role(
+        let data_location_count = self.sort_by_role(
             &mut locations,
             &format!("namespace.{namespace}.replication"),
         );
         OldLayout {
             groups,
             locations,
-            with_data,
+            data_location_count,
         }
     }
 
@@ -314,7 +319,7 @@ impl Mover<'_> {
     /// Returns true if a namespace has one central location by design.
     fn is_central(&self, namespace: &str) -> bool {
         let old = self.old_layout(namespace);
-        let is_origin = POLICIES_OF_ORIGINS
+        let is_origin = ORIGIN_POLICIES
             .iter()
             .any(|policy| self.has_policy(namespace, policy));
         let max_regions = self
@@ -324,7 +329,7 @@ impl Mover<'_> {
     }
 
     /// Decides how many nodes each region gets.
-    fn nodes_in(&self, regions: &[Region], namespace: &str) -> Layout {
+    fn allocate_nodes(&self, regions: &[Region], namespace: &str) -> Layout {
         let old = self.old_layout(namespace);
         let is_consensus = self.has_policy(namespace, "consensus");
 
@@ -399,7 +404,7 @@ impl Mover<'_> {
         &mut self,
         path: &str,
         mut replicas: ReplicaCounts,
-        nodes_with_primary: u32,
+        primary_region_nodes: u32,
     ) -> Result<(), Diagnostics> {
         // A service that fails over within its region doesn't wait for other regions either.
         if self
@@ -408,7 +413,7 @@ impl Mover<'_> {
             == Ok(true)
             && self.may_change(&format!("{path}.mode.semi-synchronous"))
         {
-            replicas.new = nodes_with_primary;
+            replicas.new = primary_region_nodes;
         }
 
         if replicas.new <= 1 {
@@ -425,7 +430,7 @@ impl Mover<'_> {
             backups.min(replicas.new - 1)
         })?;
         self.adapt_count(&format!("{path}.mode.dynamic"), |backups| {
-            replicas.quorum_like(backups.saturating_add(1)) - 1
+            replicas.scale_quorum(backups.saturating_add(1)) - 1
         })
     }
 
@@ -438,9 +443,9 @@ impl Mover<'_> {
         }
     }
 
-    fn remark(&mut self, namespace: &str, remark: &str) {
-        let subjects = self.remarks.entry(remark.to_owned()).or_default();
-        subjects.push(namespace.to_owned());
+    fn record_note(&mut self, namespace: &str, remark: &str) {
+        let namespaces = self.notes.entry(remark.to_owned()).or_default();
+        namespaces.push(namespace.to_owned());
     }
 
     /// Puts the leader's location first and those of witnesses last. Returns the number of
@@ -452,13 +457,16 @@ impl Mover<'_> {
             .map(|key| self.names_at(&format!("{policy_path}.{key}")))
             .concat();
 
-        let leads = |location: &str| {
+        let hosts_leader = |location: &str| {
             leaders.iter().any(|leader| {
                 leader == location || split_node_name(leader).is_some_and(|(at, _)| at == location)
             })
         };
-        layout.sort_by_cached_key(|name, _| (!leads(name), witnesses.contains(name)));
-        layout.keys().filter(|it| !witnesses.contains(it)).count()
+        layout.sort_by_cached_key(|name, _| (!hosts_leader(name), witnesses.contains(name)));
+        layout
+            .keys()
+            .filter(|name| !witnesses.contains(name))
+            .count()
     }
 
     fn move_roles(
@@ -469,7 +477,7 @@ impl Mover<'_> {
     ) -> Result<(), Diagnostics> {
         for key in LEADER_KEYS {
             let path = format!("{policy_path}.{key}");
-            if let Some(leader) = renamed(&self.names_at(&path), successors).first() {
+            if let Some(leader) = remap_names(&self.names_at(&path), successors).first() {
                 self.set(&path, Value::String(leader.clone()))?;
             }
         }
@@ -483,7 +491,7 @@ impl Mover<'_> {
         for key in [WITNESSES, ARBITERS, LEARNERS] {
             let path = format!("{policy_path}.{key}");
             let old_members = self.names_at(&path);
-            let mut members = renamed(&old_members, successors);
+            let mut members = remap_names(&old_members, successors);
             members.retain(|name| !is_missing_node(name));
             if members != old_members {
                 self.set(&path, self.list(&members))?;
@@ -504,12 +512,12 @@ impl Mover<'_> {
             }
 
             for entry in entries {
-                let stays =
+                let keeps_key =
                     self.keeps_user_settings && !self.document.is_in_preset(&entry.key_span);
-                let names = if stays {
+                let names = if keeps_key {
                     vec![entry.key]
                 } else {
-                    renamed(&[canonical_name(&entry.key, self.document)], successors)
+                    remap_names(&[canonical_name(&entry.key, self.document)], successors)
                 };
                 for name in names {
                     let path = format!("{path}.{}", quoted(&name));
@@ -538,9 +546,9 @@ impl Mover<'_> {
     ) -> Result<(), Diagnostics> {
         let regions_path = format!("{path}.regions");
         if self.may_change(&regions_path) {
-            let regions = (1..=self.length_of(&regions_path))
+            let regions = (1..=self.array_len(&regions_path))
                 .map(|number| self.names_at(&format!("{regions_path}.{number}")))
-                .map(|names| renamed(&names, successors))
+                .map(|names| remap_names(&names, successors))
                 .filter(|names| !names.is_empty())
                 .map(|names| self.node(self.list(&names)));
             self.set(&regions_path, Value::Array(regions.collect()))?;
@@ -565,7 +573,7 @@ impl Mover<'_> {
 
         if counts_all_regions {
             for key in ["r", "w"] {
-                self.adapt_count(&format!("{path}.{key}"), |size| copies.quorum_like(size))?;
+                self.adapt_count(&format!("{path}.{key}"), |size| copies.scale_quorum(size))?;
             }
         }
         Ok(())
@@ -583,7 +591,7 @@ impl Mover<'_> {
             }
         }
 
-        for number in 1..=self.length_of("network.link") {
+        for number in 1..=self.array_len("network.link") {
             self.rename_list(&format!("network.link.{number}.to"), successors)?;
         }
         Ok(())
@@ -591,7 +599,7 @@ impl Mover<'_> {
 
     fn rename_list(&mut self, path: &str, successors: &Successors) -> Result<(), Diagnostics> {
         let old = self.names_at(path);
-        let new = renamed(&old, successors);
+        let new = remap_names(&old, successors);
         if new == old {
             return Ok(());
         }
@@ -610,7 +618,7 @@ impl Mover<'_> {
             .collect()
     }
 
-    fn length_of(&self, path: &str) -> usize {
+    fn array_len(&self, path: &str) -> usize {
         let list = self.document.get(path).and_then(Node::as_array);
         list.map_or(0, <[Node]>::len)
     }
@@ -623,7 +631,7 @@ impl Mover<'_> {
 
         let entries = layout.iter().map(|(name, &count)| Entry {
             key: name.clone(),
-            key_span: self.position_of(name),
+            key_span: self.span_for(name),
             node: self.node(Value::Integer(count.into())),
         });
         Value::Table(entries.collect())
@@ -631,28 +639,30 @@ impl Mover<'_> {
 
     fn list(&self, names: &[String]) -> Value {
         let items = names.iter().map(|name| Node {
-            span: self.position_of(name),
+            span: self.span_for(name),
             value: Value::String(name.clone()),
         });
         Value::Array(items.collect())
     }
 
     /// Where errors about a name point: at the name itself if it is in the option.
-    fn position_of(&self, name: &str) -> SourceRange {
-        let span = self.regions.iter().find(|span| span.name == name);
-        span.map_or(&self.option, |span| &span.written_at).clone()
+    fn span_for(&self, name: &str) -> SourceRange {
+        let region = self.regions.iter().find(|region| region.name == name);
+        region
+            .map_or(&self.request_span, |region| &region.span)
+            .clone()
     }
 
     fn node(&self, value: Value) -> Node {
         Node {
-            span: self.option.clone(),
+            span: self.request_span.clone(),
             value,
         }
     }
 
     fn set(&mut self, path: &str, value: Value) -> Result<(), Diagnostics> {
         let node = self.node(value);
-        self.document.set_value(path, &self.option, node)
+        self.document.set_value(path, &self.request_span, node)
     }
 }
 
@@ -663,7 +673,7 @@ struct OldLayout {
     /// The leader's location comes first, and those of witnesses last.
     locations: Layout,
     /// The number of locations that aren't witnesses.
-    with_data: usize,
+    data_location_count: usize,
 }
 
 impl OldLayout {
@@ -672,7 +682,10 @@ impl OldLayout {
         let (name, &count) = self
             .locations
             .get_index(index)
-            .or_else(|| self.locations.get_index(self.with_data.saturating_sub(1)))
+            .or_else(|| {
+                self.locations
+                    .get_index(self.data_location_count.saturating_sub(1))
+            })
             .expect("there is an old location");
         (name, count)
     }
@@ -700,7 +713,7 @@ struct ReplicaCounts {
 
 impl ReplicaCounts {
     /// The size of a quorum that means what `size` meant before.
-    fn quorum_like(self, size: u32) -> u32 {
+    fn scale_quorum(self, size: u32) -> u32 {
         if size == 1 || self.old == self.new {
             size
         } else if size == self.old / 2 + 1 {
@@ -718,7 +731,7 @@ fn replica_count(layout: &Layout) -> u32 {
 }
 
 /// Replaces each location among the names by its successors. A node keeps its number.
-fn renamed(names: &[String], successors: &Successors) -> Vec<String> {
+fn remap_names(names: &[String], successors: &Successors) -> Vec<String> {
     let mut new_names = Vec::new();
     for name in names {
         if let Some(new) = successors.get(name) {
@@ -726,7 +739,7 @@ fn renamed(names: &[String], successors: &Successors) -> Vec<String> {
         } else if let Some((location, number)) = split_node_name(name)
             && let Some(new) = successors.get(location)
         {
-            new_names.extend(new.iter().map(|span| format!("{span}.{number}")));
+            new_names.extend(new.iter().map(|successor| format!("{successor}.{number}")));
         } else {
             new_names.push(name.clone());
         }

@@ -11,7 +11,7 @@ use edgelag_model::case::SweepAxis;
 
 use super::content::ContentHash;
 use super::patch::{Edit, Patch};
-use super::quantity::{BaseQuantity, Scale};
+use super::quantity::{BaseQuantity, SettingScale};
 use super::shape::Shape;
 use super::short_keys::{full_paths, has_key};
 use super::sweep::Axis;
@@ -33,16 +33,16 @@ pub struct Search {
     /// Whether the lowest value is sought; otherwise the highest is.
     pub minimize: bool,
     /// One for each case that the scenario would have without the search.
-    pub series: Vec<Series>,
+    pub series: Vec<SearchSeries>,
 }
 
 /// The values of the setting for one system, variant or point of a sweep.
 #[derive(Clone, Debug)]
-pub struct Series {
+pub struct SearchSeries {
     /// The label that its cases have before the setting; empty if there is only one series.
     pub label: String,
     /// How its values are written.
-    pub scale: Scale,
+    pub scale: SettingScale,
     /// The value in the scenario, or else a first guess.
     pub start: SearchNumber,
     /// The values with which it was loaded, in ascending order.
@@ -117,33 +117,33 @@ impl Search {
 }
 
 /// The setting that one case asks to solve for.
-pub(super) struct Unknown {
+pub(super) struct SearchVariable {
     /// `minimize` or `maximize`.
     pub(super) key: &'static str,
     pub(super) setting: String,
     pub(super) span: SourceRange,
     paths: Vec<KeyPath>,
-    pub(super) scale: Scale,
+    pub(super) scale: SettingScale,
     pub(super) start: SearchNumber,
 }
 
-impl Unknown {
+impl SearchVariable {
     /// Removes the objective from a case if it names a setting. `axes` are those of its sweep.
     pub(super) fn take(
         document: &mut Document,
         axes: &[Axis],
-    ) -> Result<Option<Unknown>, Diagnostic> {
+    ) -> Result<Option<SearchVariable>, Diagnostic> {
         let Some((key, node)) = objective(document) else {
             return Ok(None);
         };
         // Anything else is checked as a metric.
-        let Some(written) = setting_path(node, document) else {
+        let Some(user_path) = setting_path(node, document) else {
             return Ok(None);
         };
         let setting = node.as_str().unwrap_or_default().trim().to_owned();
         let span = node.span.clone();
 
-        let paths = full_paths(&written, document.root())?;
+        let paths = full_paths(&user_path, document.root())?;
         let error =
             |message: String, help: &str| Diagnostic::new_with_help(message, span.clone(), help);
         if RUN_KEYS.contains(&paths[0][0].key.as_str()) {
@@ -164,8 +164,8 @@ impl Unknown {
             Edit { path, value }.apply(&mut document.root().clone())?;
         }
 
-        let mut varied = axes.iter().flat_map(|axis| &axis.keys);
-        if varied.any(|key| paths.iter().any(|path| dotted(path) == dotted(key))) {
+        let mut varied_keys = axes.iter().flat_map(|axis| &axis.keys);
+        if varied_keys.any(|key| paths.iter().any(|path| dotted(path) == dotted(key))) {
             let message = format!("`{setting}` is both varied and searched for");
             return Err(error(
                 message,
@@ -173,8 +173,8 @@ impl Unknown {
             ));
         }
 
-        let thresholds = document.get("require").filter(|it| !it.is_off());
-        if thresholds.is_none_or(|it| it.as_array().is_some_and(<[Node]>::is_empty)) {
+        let thresholds = document.get("require").filter(|node| !node.is_off());
+        if thresholds.is_none_or(|node| node.as_array().is_some_and(<[Node]>::is_empty)) {
             let message = format!("the search for `{setting}` needs a threshold");
             return Err(error(
                 message,
@@ -183,7 +183,7 @@ impl Unknown {
         }
 
         document.take(key);
-        Ok(Some(Unknown {
+        Ok(Some(SearchVariable {
             key,
             setting,
             span,
@@ -195,13 +195,15 @@ impl Unknown {
 
     /// Those of `values` that belong to a series, in ascending order. Without any values, a search
     /// is at its start.
-    pub(super) fn values_of(&self, series: usize, values: &[SearchValue]) -> Vec<SearchNumber> {
+    pub(super) fn values_for(&self, series: usize, values: &[SearchValue]) -> Vec<SearchNumber> {
         if values.is_empty() {
             return vec![self.start.clone()];
         }
 
-        let own = values.iter().filter(|value| value.series == series);
-        let mut numbers: Vec<_> = own.filter_map(|it| SearchNumber::parse(&it.text)).collect();
+        let series_values = values.iter().filter(|value| value.series == series);
+        let mut numbers: Vec<_> = series_values
+            .filter_map(|value| SearchNumber::parse(&value.text))
+            .collect();
         numbers.sort_by(|a, b| a.number.total_cmp(&b.number));
         numbers.dedup();
         numbers
@@ -215,7 +217,7 @@ impl Unknown {
     ) -> Result<Patch, Diagnostics> {
         // Errors in the user's own value should point to where it is written.
         let mut patch = Patch::default();
-        if *value != self.start || own_value(&self.paths[0], document).is_none() {
+        if *value != self.start || configured_value(&self.paths[0], document).is_none() {
             for path in &self.paths {
                 let (path, value) =
                     document.parse_assignment("the search", &dotted(path), &value.text)?;
@@ -233,14 +235,14 @@ impl Unknown {
 }
 
 /// Whether a scenario chooses among its cases by a metric.
-pub(super) fn has_metric_as_objective(document: &Document) -> bool {
+pub(super) fn has_metric_objective(document: &Document) -> bool {
     objective(document).is_some_and(|(_, node)| setting_path(node, document).is_none())
 }
 
 /// The key `minimize` or `maximize` with its value; `None` unless exactly one is set.
 fn objective(document: &Document) -> Option<(&'static str, &Node)> {
-    let of_key = |key| Some((key, document.get(key).filter(|it| !it.is_off())?));
-    of_key("minimize").xor(of_key("maximize"))
+    let lookup = |key| Some((key, document.get(key).filter(|node| !node.is_off())?));
+    lookup("minimize").xor(lookup("maximize"))
 }
 
 /// The path that an objective names, as it is written; `None` if it names no setting.
@@ -263,11 +265,11 @@ impl SearchNumber {
 
 /// The value at a path, or else a first guess, and how to write others like it; `None` unless it is
 /// a number from 0 up.
-fn read_start(path: &KeyPath, document: &Document) -> Option<(Scale, SearchNumber)> {
+fn read_start(path: &KeyPath, document: &Document) -> Option<(SettingScale, SearchNumber)> {
     let keys = path.iter().map(|segment| &segment.key);
     let shape = keys.fold(Shape::scenario(), |shape, key| shape.child(key));
 
-    let text = match own_value(path, document) {
+    let text = match configured_value(path, document) {
         Some(node) => match &node.value {
             Value::String(text) => text.trim().to_owned(),
             _ => node.to_inline(),
@@ -278,12 +280,12 @@ fn read_start(path: &KeyPath, document: &Document) -> Option<(Scale, SearchNumbe
         None => return None,
     };
 
-    let scale = Scale::from_example(&text, shape.is_integer())?;
+    let scale = SettingScale::from_example(&text, shape.is_integer())?;
     Some((scale, SearchNumber::parse(&text)?))
 }
 
-fn own_value<'d>(path: &KeyPath, document: &'d Document) -> Option<&'d Node> {
-    document.get(&dotted(path)).filter(|it| !it.is_off())
+fn configured_value<'d>(path: &KeyPath, document: &'d Document) -> Option<&'d Node> {
+    document.get(&dotted(path)).filter(|node| !node.is_off())
 }
 
 fn last_key(path: &str) -> &str {

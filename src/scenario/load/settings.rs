@@ -159,14 +159,14 @@ impl<'s> Flags<'s> {
                     let (key, value) = setting.split("key=value")?;
                     match document.parse_assignment(origin, key, value) {
                         Ok((path, value)) => flags.set.edits.push(Edit { path, value }),
-                        Err(more) => errors.extend(more),
+                        Err(parse_errors) => errors.extend(parse_errors),
                     }
                 }
                 SettingKind::Thresholds => {
                     let (key, value) = setting.split("require=[…]")?;
                     match document.parse_assignment(origin, key, value) {
                         Ok((_, thresholds)) => flags.thresholds = Some(thresholds),
-                        Err(more) => errors.extend(more),
+                        Err(parse_errors) => errors.extend(parse_errors),
                     }
                 }
                 SettingKind::Values => flags.vary.push(setting.parse_axis(document)?),
@@ -176,17 +176,17 @@ impl<'s> Flags<'s> {
             }
         }
 
-        Diagnostics::check(errors).map_err(|errors| document.failure(errors))?;
+        Diagnostics::check(errors).map_err(|errors| document.load_error(errors))?;
         Ok(flags)
     }
 }
 
 impl Setting {
     /// The key and the value. `form` describes the assignment for the error.
-    fn split(&self, form: &str) -> Result<(&str, &str), LoadError> {
+    fn split(&self, syntax: &str) -> Result<(&str, &str), LoadError> {
         let text = &self.assignment;
         split_assignment(text).ok_or_else(|| {
-            let error = Diagnostic::unlabeled(format!("expected `{form}`"), 0..text.len());
+            let error = Diagnostic::unlabeled(format!("expected `{syntax}`"), 0..text.len());
             LoadError::in_text(&self.origin, text, error)
         })
     }
@@ -195,10 +195,10 @@ impl Setting {
         let (key, values) = self.split("key=value,value,…")?;
         let list = document
             .parse_list(&self.origin, &format!("{key}="), values)
-            .map_err(|errors| document.failure(errors))?;
+            .map_err(|errors| document.load_error(errors))?;
 
         let values = match &list.items[..] {
-            [only] if super::sweep::stands_for_values(only) => only.clone(),
+            [only] if super::sweep::is_expandable(only) => only.clone(),
             _ => Node {
                 span: list.span,
                 value: Value::Array(list.items),

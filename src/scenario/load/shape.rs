@@ -29,7 +29,7 @@ impl Shape {
     /// The shape of a whole scenario.
     pub(super) fn scenario() -> Shape {
         let mut shape = Shape::default();
-        shape.add(&SCHEMA);
+        shape.add_forms(&SCHEMA);
         shape
     }
 
@@ -38,17 +38,17 @@ impl Shape {
         Shape::scenario().child("namespace").child("NAME")
     }
 
-    fn add(&mut self, schema: &'static Json) {
+    fn add_forms(&mut self, schema: &'static Json) {
         self.forms.push(schema);
 
         if let Some(reference) = schema["$ref"].as_str()
             && let Some(target) = SCHEMA.pointer(reference.trim_start_matches('#'))
         {
-            self.add(target);
+            self.add_forms(target);
         }
         for keyword in ["allOf", "anyOf", "oneOf"] {
-            for part in schema[keyword].as_array().into_iter().flatten() {
-                self.add(part);
+            for subschema in schema[keyword].as_array().into_iter().flatten() {
+                self.add_forms(subschema);
             }
         }
     }
@@ -58,9 +58,9 @@ impl Shape {
         let mut child = Shape::default();
         for form in &self.forms {
             if let Some(schema) = entry_schema(form, key) {
-                child.add(schema);
+                child.add_forms(schema);
             } else if form["items"].is_object() && element_index(key).is_some() {
-                child.add(&form["items"]);
+                child.add_forms(&form["items"]);
             }
         }
         child
@@ -68,7 +68,7 @@ impl Shape {
 
     /// The keys that edgelag defines for this table, as opposed to names that users choose.
     pub(super) fn fields(&self) -> impl Iterator<Item = &'static str> {
-        self.forms.iter().flat_map(|form| fields_of(form))
+        self.forms.iter().flat_map(|form| field_names(form))
     }
 
     pub(super) fn has_field(&self, key: &str) -> bool {
@@ -78,26 +78,26 @@ impl Shape {
     }
 
     /// The fields that `table` could get without losing an entry.
-    pub(super) fn fields_beside(&self, table: &Table) -> Vec<&'static str> {
+    pub(super) fn compatible_fields(&self, table: &Table) -> Vec<&'static str> {
         let keys: Vec<&str> = table.iter().map(|entry| entry.key.as_str()).collect();
-        self.forms_with(&keys).flat_map(fields_of).collect()
+        self.mergeable_forms(&keys).flat_map(field_names).collect()
     }
 
     /// Whether the entries of two tables can be combined. They cannot if the tables select
     /// different alternatives, or if they are replaced as a whole.
-    pub(super) fn can_merge(&self, lower: &Table, upper: &Table) -> bool {
+    pub(super) fn can_merge(&self, base: &Table, overlay: &Table) -> bool {
         if self.table_forms().next().is_none() {
             return true;
         }
 
-        let entries = lower.iter().chain(upper);
+        let entries = base.iter().chain(overlay);
         let keys: Vec<&str> = entries.map(|entry| entry.key.as_str()).collect();
-        self.forms_with(&keys).next().is_some()
+        self.mergeable_forms(&keys).next().is_some()
     }
 
     /// Whether `key` is an entry of a table that can only be replaced as a whole.
-    pub(super) fn is_part_of_whole(&self, key: &str) -> bool {
-        self.is_known(key) && self.forms_with(&[key]).next().is_none()
+    pub(super) fn is_in_atomic_table(&self, key: &str) -> bool {
+        self.is_known(key) && self.mergeable_forms(&[key]).next().is_none()
     }
 
     /// Whether the value can be of a type that the schema defines, such as `Duration`.
@@ -109,8 +109,8 @@ impl Shape {
     pub(super) fn is_integer(&self) -> bool {
         let allows = |name: &str| {
             self.forms.iter().any(|form| match &form["type"] {
-                Json::Array(names) => names.iter().any(|it| it == name),
-                only => only == name,
+                Json::Array(names) => names.iter().any(|allowed| allowed == name),
+                type_name => type_name == name,
             })
         };
         allows("integer") && !allows("number")
@@ -129,7 +129,7 @@ impl Shape {
     }
 
     /// The keys of the table that the short form stands for; none if there is no short form.
-    pub(super) fn short_for(&self) -> Vec<&'static str> {
+    pub(super) fn shorthand_keys(&self) -> Vec<&'static str> {
         match self.keyword("x-short-for") {
             Some(Json::Array(keys)) => keys.iter().filter_map(Json::as_str).collect(),
             key => key.and_then(Json::as_str).into_iter().collect(),
@@ -141,9 +141,9 @@ impl Shape {
         let Some(table) = value.as_table().filter(|table| !table.is_empty()) else {
             return false;
         };
-        let mut keys = self.short_for();
+        let mut keys = self.shorthand_keys();
         keys.extend(table.iter().map(|entry| entry.key.as_str()));
-        self.forms_with(&keys).next().is_some()
+        self.mergeable_forms(&keys).next().is_some()
     }
 
     fn keyword(&self, name: &str) -> Option<&'static Json> {
@@ -167,16 +167,16 @@ impl Shape {
     ///
     /// Unknown keys count for nothing, so a typo never decides what is replaced. It stays in the
     /// table and is reported when the scenario is deserialized.
-    fn forms_with(&self, keys: &[&str]) -> impl Iterator<Item = &'static Json> {
-        let is_whole = self.keyword("x-whole").is_some();
+    fn mergeable_forms(&self, keys: &[&str]) -> impl Iterator<Item = &'static Json> {
+        let is_atomic = self.keyword("x-whole").is_some();
         self.table_forms().filter(move |form| {
             let allows = |key: &&str| entry_schema(form, key).is_some() || !self.is_known(key);
-            !is_whole && !is_map_of_numbers(form) && keys.iter().all(allows)
+            !is_atomic && !is_numeric_map(form) && keys.iter().all(allows)
         })
     }
 }
 
-fn fields_of(form: &'static Json) -> impl Iterator<Item = &'static str> {
+fn field_names(form: &'static Json) -> impl Iterator<Item = &'static str> {
     let properties = form["properties"].as_object();
     properties
         .into_iter()
@@ -199,7 +199,7 @@ fn entry_schema(form: &'static Json, key: &str) -> Option<&'static Json> {
 
 /// Whether a table has a weight or a count for each of some locations. Like a list of locations, it
 /// is replaced as a whole.
-fn is_map_of_numbers(form: &Json) -> bool {
+fn is_numeric_map(form: &Json) -> bool {
     let entry_type = form["additionalProperties"]["type"].as_str();
     matches!(entry_type, Some("number" | "integer"))
 }

@@ -9,7 +9,7 @@ use crate::text::{
 };
 
 /// The most candidates that an error lists.
-const MAX_LISTED: usize = 8;
+const MAX_PATHS_PER_ERROR: usize = 8;
 
 /// The full paths that `written` stands for in the scenario `root`.
 ///
@@ -22,41 +22,41 @@ const MAX_LISTED: usize = 8;
 ///
 /// # Errors
 /// No key, or several unrelated keys, end with `written`.
-pub(super) fn full_paths(written: &[Segment], root: &Node) -> Result<Vec<KeyPath>, Diagnostic> {
+pub(super) fn full_paths(short_path: &[Segment], root: &Node) -> Result<Vec<KeyPath>, Diagnostic> {
     let scenario = Shape::scenario();
-    let Some(first) = written
+    let Some(first) = short_path
         .first()
         .filter(|first| !scenario.has_field(&first.key))
     else {
-        return Ok(vec![written.to_vec()]);
+        return Ok(vec![short_path.to_vec()]);
     };
 
     let mut keys = Vec::new();
     collect_keys(root, &scenario, &[], &mut keys);
-    let found = best_matches(written, &keys);
+    let matches = best_matches(short_path, &keys);
 
-    let span = first.span.start..written[written.len() - 1].span.end;
-    if found.is_empty() {
-        return Err(unknown_key_error(written, &keys, span));
+    let span = first.span.start..short_path[short_path.len() - 1].span.end;
+    if matches.is_empty() {
+        return Err(unknown_key_error(short_path, &keys, span));
     }
 
-    let paths: Vec<KeyPath> = found.iter().map(|key| key.completed_by(written)).collect();
-    if paths.len() > 1 && !are_one_setting(&paths, root) {
-        let message = format!("{} keys end with `{}`", paths.len(), dotted(written));
-        let help = format!("use one of them: {}", list(&paths));
+    let paths: Vec<KeyPath> = matches.iter().map(|key| key.expand(short_path)).collect();
+    if paths.len() > 1 && !are_same_setting(&paths, root) {
+        let message = format!("{} keys end with `{}`", paths.len(), dotted(short_path));
+        let help = format!("use one of them: {}", format_paths(&paths));
         return Err(Diagnostic::new_with_help(message, span, help));
     }
     Ok(paths)
 }
 
 /// Whether `written` begins with a key that the scenario has, or that one of its tables could have.
-pub(super) fn has_key(written: &[Segment], root: &Node) -> bool {
+pub(super) fn has_key(short_path: &[Segment], root: &Node) -> bool {
     let mut keys = Vec::new();
     collect_keys(root, &Shape::scenario(), &[], &mut keys);
 
     // A lone name, such as that of a namespace, is no setting.
-    let is_setting = |key: &&Key| key.kind != KeyKind::Name || written.len() > 1;
-    best_matches(written, &keys).iter().any(is_setting)
+    let is_setting = |key: &&Key| key.kind != KeyKind::Name || short_path.len() > 1;
+    best_matches(short_path, &keys).iter().any(is_setting)
 }
 
 /// A key that a short path can begin with.
@@ -96,12 +96,12 @@ impl Key {
 
     /// The full path for a short path that begins with this key. The keys that the user has not
     /// written get the span of the first one.
-    fn completed_by(&self, written: &[Segment]) -> KeyPath {
+    fn expand(&self, short_path: &[Segment]) -> KeyPath {
         let parents = self.path[..self.path.len() - 1].iter().map(|key| Segment {
             key: key.clone(),
-            span: written[0].span.clone(),
+            span: short_path[0].span.clone(),
         });
-        parents.chain(written.iter().cloned()).collect()
+        parents.chain(short_path.iter().cloned()).collect()
     }
 }
 
@@ -117,7 +117,7 @@ fn collect_keys(node: &Node, shape: &Shape, path: &[String], keys: &mut Vec<Key>
 
     match &node.value {
         Value::Table(table) => {
-            let fields = shape.fields_beside(table);
+            let fields = shape.compatible_fields(table);
             add_unset(
                 path,
                 &mut fields.into_iter().filter(|field| !is_set(table, field)),
@@ -149,7 +149,7 @@ fn collect_keys(node: &Node, shape: &Shape, path: &[String], keys: &mut Vec<Key>
             add_unset(&key.path, &mut shape.child(choice).fields());
             keys.push(key);
         }
-        _ if !shape.short_for().is_empty() => add_unset(path, &mut shape.fields()),
+        _ if !shape.shorthand_keys().is_empty() => add_unset(path, &mut shape.fields()),
         _ => {}
     }
 }
@@ -160,25 +160,25 @@ fn is_set(table: &Table, key: &str) -> bool {
 
 /// The keys that `written` most likely begins with: those below which the most of its further keys
 /// are known, and of these the preferred kind.
-fn best_matches<'k>(written: &[Segment], keys: &'k [Key]) -> Vec<&'k Key> {
+fn best_matches<'k>(short_path: &[Segment], keys: &'k [Key]) -> Vec<&'k Key> {
     let rank = |start: &Key| {
         let mut path = start.path.clone();
         let mut ranks = Vec::new();
-        for segment in &written[1..] {
+        for segment in &short_path[1..] {
             path.push(segment.key.clone());
-            let known = keys.iter().find(|key| key.path == path);
+            let known_key = keys.iter().find(|key| key.path == path);
             // An unknown key ranks behind all kinds.
-            ranks.push(known.map_or(u8::MAX, |key| key.kind as u8));
+            ranks.push(known_key.map_or(u8::MAX, |key| key.kind as u8));
         }
         (start.kind == KeyKind::Name, ranks, start.kind)
     };
 
-    let candidates = keys.iter().filter(|key| key.last() == written[0].key);
+    let candidates = keys.iter().filter(|key| key.last() == short_path[0].key);
     candidates.min_set_by_key(|key| rank(key))
 }
 
 /// Whether the paths differ only in the namespace or in the cache tier, and have the same value.
-fn are_one_setting(paths: &[KeyPath], root: &Node) -> bool {
+fn are_same_setting(paths: &[KeyPath], root: &Node) -> bool {
     let mut settings = Vec::new();
     for path in paths {
         let keys: Vec<&str> = path.iter().map(|segment| segment.key.as_str()).collect();
@@ -193,24 +193,24 @@ fn are_one_setting(paths: &[KeyPath], root: &Node) -> bool {
     settings.iter().all_equal()
 }
 
-fn unknown_key_error(written: &[Segment], keys: &[Key], span: SourceRange) -> Diagnostic {
-    let message = format!("the scenario has no key `{}`", dotted(written));
+fn unknown_key_error(short_path: &[Segment], keys: &[Key], span: SourceRange) -> Diagnostic {
+    let message = format!("the scenario has no key `{}`", dotted(short_path));
     let error = Diagnostic::unlabeled(message, span);
 
-    let new_paths = paths_in_new_tables(written, keys);
+    let new_paths = paths_in_new_tables(short_path, keys);
     if !new_paths.is_empty() {
         return error.with_help(format!(
             "to add it, use a longer path: {}",
-            list(&new_paths)
+            format_paths(&new_paths)
         ));
     }
 
-    let known: Vec<&str> = keys.iter().map(Key::last).unique().collect();
-    match nearest(&written[0].key, &known) {
-        Some(similar) => {
-            let mut corrected = written.to_vec();
-            similar.clone_into(&mut corrected[0].key);
-            error.with_help(format!("did you mean `{}`?", dotted(&corrected)))
+    let known_keys: Vec<&str> = keys.iter().map(Key::last).unique().collect();
+    match nearest(&short_path[0].key, &known_keys) {
+        Some(suggestion) => {
+            let mut corrected_path = short_path.to_vec();
+            suggestion.clone_into(&mut corrected_path[0].key);
+            error.with_help(format!("did you mean `{}`?", dotted(&corrected_path)))
         }
         None => error.with_help("`edgelag check FILE --resolved` prints the keys that are set"),
     }
@@ -218,7 +218,7 @@ fn unknown_key_error(written: &[Segment], keys: &[Key], span: SourceRange) -> Di
 
 /// The paths that `written` would have in tables that the scenario does not have yet. Users try
 /// `ttl` on a store without knowing whether it has a cache.
-fn paths_in_new_tables(written: &[Segment], keys: &[Key]) -> Vec<KeyPath> {
+fn paths_in_new_tables(short_path: &[Segment], keys: &[Key]) -> Vec<KeyPath> {
     /// `cache.edge.ttl` is two levels below `cache`.
     const MAX_DEPTH: usize = 2;
 
@@ -232,13 +232,13 @@ fn paths_in_new_tables(written: &[Segment], keys: &[Key]) -> Vec<KeyPath> {
     }
 
     for _ in 0..MAX_DEPTH {
-        let found: Vec<KeyPath> = tables
+        let matches: Vec<KeyPath> = tables
             .iter()
-            .filter(|(_, shape)| shape.has_field(&written[0].key))
-            .map(|(path, _)| Key::new(path, &written[0].key, KeyKind::Unset).completed_by(written))
+            .filter(|(_, shape)| shape.has_field(&short_path[0].key))
+            .map(|(path, _)| Key::new(path, &short_path[0].key, KeyKind::Unset).expand(short_path))
             .collect();
-        if !found.is_empty() {
-            return found;
+        if !matches.is_empty() {
+            return matches;
         }
 
         let mut inner_tables = Vec::new();
@@ -252,14 +252,14 @@ fn paths_in_new_tables(written: &[Segment], keys: &[Key]) -> Vec<KeyPath> {
     Vec::new()
 }
 
-fn list(paths: &[KeyPath]) -> String {
-    let mut listed = paths
+fn format_paths(paths: &[KeyPath]) -> String {
+    let mut text = paths
         .iter()
-        .take(MAX_LISTED)
+        .take(MAX_PATHS_PER_ERROR)
         .map(|path| dotted(path))
         .join(", ");
-    if paths.len() > MAX_LISTED {
-        listed.push_str(", …");
+    if paths.len() > MAX_PATHS_PER_ERROR {
+        text.push_str(", …");
     }
-    listed
+    text
 }

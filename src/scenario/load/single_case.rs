@@ -7,8 +7,8 @@ use serde::de::DeserializeOwned;
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
 
-use super::cases::resolve_drafts;
-use super::drafts::Layers;
+use super::cases::resolve_cases;
+use super::merged::Layers;
 use super::settings::{Flags, Setting};
 use super::systems::WORKLOAD_KEYS;
 use super::{Scenario, SourceText, VARIANTS, Variant, load};
@@ -110,19 +110,19 @@ impl SingleCase {
         let source = SourceText::new("scenario", self.text.as_bytes(), files);
 
         let variants = Vec::from_iter(variants);
-        let mut drafts = Vec::new();
+        let mut merged_scenarios = Vec::new();
         for (name, assignments) in &variants {
             // The text has its systems merged in, so even an unmodified one must be cleared first.
             let assignments: Vec<String> = assignments
                 .iter()
-                .flat_map(|assignment| self.clearing_store(assignment))
+                .flat_map(|assignment| self.expand_system_switch(assignment))
                 .collect();
             let all_assignments = self.settings.iter().chain(&assignments);
             let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
-            drafts.extend(Layers::read(&source, &settings)?.drafts(name, files)?);
+            merged_scenarios.extend(Layers::read(&source, &settings)?.scenarios(name, files)?);
         }
 
-        let mut scenario = resolve_drafts(&drafts, &[], policies)?;
+        let mut scenario = resolve_cases(&merged_scenarios, &[], policies)?;
         for (case, (_, assignments)) in scenario.cases.iter_mut().zip(&variants) {
             self.restore_assumptions(case, assignments);
         }
@@ -136,11 +136,11 @@ impl SingleCase {
         if self.unmodified_systems.contains(namespace) {
             return vec![assignment];
         }
-        self.clearing_store(&assignment)
+        self.expand_system_switch(&assignment)
     }
 
     /// Expands `namespace.NAME.system=…` to start from an empty namespace with the same data.
-    fn clearing_store(&self, assignment: &str) -> Vec<String> {
+    fn expand_system_switch(&self, assignment: &str) -> Vec<String> {
         let Some(namespace) =
             split_assignment(assignment).and_then(|(path, _)| path.strip_suffix(".system"))
         else {

@@ -5,33 +5,34 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::text::{Diagnostic, Diagnostics, Document, Node};
 
 /// The most spans that an error marks besides its own.
-const MAX_OTHER_SPANS: usize = 3;
+const MAX_SECONDARY_SPANS: usize = 3;
 
 /// Explains numbers that name no step, and reports a mistake that several steps share only once.
 pub(super) fn clarify_step_errors(errors: Diagnostics, document: &Document) -> Diagnostics {
-    let lists: Vec<&Node> = document
+    let step_lists: Vec<&Node> = document
         .entries("client")
         .filter_map(|client| client.node.get("steps"))
         .collect();
 
     let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
-    for list in &lists {
+    for list in &step_lists {
         if let Some(error) = missing_step_error(list) {
             errors.retain(|other| other.primary.span != list.span);
             errors.push(error);
         }
     }
-    Diagnostics::check(merge_repeated(errors, &lists)).expect_err("there was at least one error")
+    Diagnostics::check(merge_duplicates(errors, &step_lists))
+        .expect_err("there was at least one error")
 }
 
 /// A path such as `steps.3.keep` leaves a table instead of a list if the client has no steps.
 fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
-    let numbered = steps
+    let numbered_entries = steps
         .as_table()?
         .iter()
         .filter_map(|entry| Some((entry.key.parse::<usize>().ok()?, entry)));
     // If any number is too large, the largest one is.
-    let (number, entry) = numbered.max_by_key(|&(number, _)| (number == 0, number))?;
+    let (number, entry) = numbered_entries.max_by_key(|&(number, _)| (number == 0, number))?;
 
     Some(Diagnostic::new_with_help(
         format!("these clients have no step {number}"),
@@ -41,12 +42,12 @@ fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
 }
 
 /// Joins the errors in these lists of steps that have the same words.
-fn merge_repeated(errors: Vec<Diagnostic>, lists: &[&Node]) -> Vec<Diagnostic> {
-    let spans = lists.iter().flat_map(|list| list.spans());
+fn merge_duplicates(errors: Vec<Diagnostic>, step_lists: &[&Node]) -> Vec<Diagnostic> {
+    let spans = step_lists.iter().flat_map(|list| list.spans());
     let starts_in_steps: BTreeSet<usize> = spans.map(|span| span.start).collect();
 
     let mut merged: Vec<Diagnostic> = Vec::new();
-    let mut first_with_words = BTreeMap::new();
+    let mut index_by_text = BTreeMap::new();
     for error in errors {
         // Without help, a message such as "expected a string" can stand for different mistakes.
         if error.help.is_empty() || !starts_in_steps.contains(&error.primary.span.start) {
@@ -54,11 +55,11 @@ fn merge_repeated(errors: Vec<Diagnostic>, lists: &[&Node]) -> Vec<Diagnostic> {
             continue;
         }
 
-        let words = (error.message.clone(), error.help.clone());
-        let position = *first_with_words.entry(words).or_insert(merged.len());
+        let text = (error.message.clone(), error.help.clone());
+        let position = *index_by_text.entry(text).or_insert(merged.len());
         match merged.get_mut(position) {
             None => merged.push(error),
-            Some(first) if first.secondary.len() < MAX_OTHER_SPANS => {
+            Some(first) if first.secondary.len() < MAX_SECONDARY_SPANS => {
                 *first = first.clone().with_secondary(error.primary.span, "and here");
             }
             Some(_) => {}

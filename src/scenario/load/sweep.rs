@@ -81,7 +81,7 @@ pub(super) struct Axis {
     /// The name of each value in labels.
     pub(super) value_names: Vec<String>,
     /// The list, range, combinations or table from which the values come.
-    pub(super) written: Node,
+    pub(super) definition: Node,
 }
 
 impl Axis {
@@ -104,27 +104,27 @@ impl Axis {
 
     /// Replaces short keys by their full paths in the scenario `root`.
     pub(super) fn resolve_keys(&mut self, root: &Node) -> Result<(), Diagnostic> {
-        let is_named = !matches!(&self.keys[..], [only] if self.is_path_of(only));
+        let is_named = !matches!(&self.keys[..], [key] if self.matches_path(key));
 
         let mut keys = Vec::new();
         for key in &self.keys {
             keys.extend(full_paths(key, root)?);
         }
-        if let [only] = &keys[..]
+        if let [key] = &keys[..]
             && !is_named
         {
-            self.path = dotted(only);
+            self.path = dotted(key);
         }
         self.keys = keys;
         Ok(())
     }
 
-    fn is_path_of(&self, key: &KeyPath) -> bool {
+    fn matches_path(&self, key: &KeyPath) -> bool {
         parse_quoted_path(&self.path, &self.span).is_ok_and(|path| dotted(&path) == dotted(key))
     }
 
     pub(super) fn has_combinations(&self) -> bool {
-        self.written.as_table().is_some_and(is_combinations)
+        self.definition.as_table().is_some_and(is_combinations)
     }
 
     /// The axis as an entry of the table `sweep`.
@@ -135,15 +135,15 @@ impl Axis {
         };
 
         let has_named_values =
-            self.written.as_table().is_some() && !stands_for_values(&self.written);
-        if matches!(&self.keys[..], [only] if self.is_path_of(only)) && !has_named_values {
-            return Entry::new(&self.path, self.written.clone());
+            self.definition.as_table().is_some() && !is_expandable(&self.definition);
+        if matches!(&self.keys[..], [key] if self.matches_path(key)) && !has_named_values {
+            return Entry::new(&self.path, self.definition.clone());
         }
 
         let keys = self.keys.iter().map(|key| node(Value::String(dotted(key))));
         let table = Table::from_iter([
             Entry::new("keys", node(Value::Array(keys.collect()))),
-            Entry::new("values", self.written.clone()),
+            Entry::new("values", self.definition.clone()),
         ]);
         Entry::new(&self.path, node(Value::Table(table)))
     }
@@ -185,10 +185,10 @@ impl Axis {
 }
 
 /// The last key of the path, or the whole path if another axis has the same last key.
-pub(super) fn short_name<'a>(axis: &'a Axis, all: &[Axis]) -> &'a str {
+pub(super) fn short_name<'a>(axis: &'a Axis, axes: &[Axis]) -> &'a str {
     let last_key = axis.last_key();
-    let namesakes = all.iter().filter(|axis| axis.last_key() == last_key);
-    if namesakes.count() > 1 {
+    let matches = axes.iter().filter(|axis| axis.last_key() == last_key);
+    if matches.count() > 1 {
         &axis.path
     } else {
         last_key
@@ -196,13 +196,13 @@ pub(super) fn short_name<'a>(axis: &'a Axis, all: &[Axis]) -> &'a str {
 }
 
 /// The values of an axis as a table in which each is its own name.
-pub(super) fn named_by_value(values: impl Iterator<Item = Node>, span: &SourceRange) -> Node {
+pub(super) fn named_value_table(values: impl Iterator<Item = Node>, span: &SourceRange) -> Node {
     let entries = values.map(|value| Entry::new(format_value(&value), value));
     Node::table(entries.collect(), span.clone())
 }
 
 /// Whether one value stands for several: a range or combinations.
-pub(super) fn stands_for_values(node: &Node) -> bool {
+pub(super) fn is_expandable(node: &Node) -> bool {
     match node.as_table() {
         Some(table) => {
             table.get("from").is_some() && (is_combinations(table) || range::is_range(table))
@@ -305,7 +305,7 @@ impl AxisReader {
             EntryShape::AxisTable { table, values } => {
                 self.check_axis_table(&path, table);
                 let keys = match table.get("keys") {
-                    Some(list) => self.read_joint_keys(&path, span, list),
+                    Some(list) => self.read_key_list(&path, span, list),
                     None => self.read_key(&path, span),
                 };
                 self.read_axis(path, span, keys, values);
@@ -336,34 +336,38 @@ impl AxisReader {
         path: String,
         key_span: &SourceRange,
         keys: Vec<KeyPath>,
-        written: &Node,
+        definition: &Node,
     ) {
-        let span = &written.span;
-        let mut given_names = None;
-        let values = match &written.value {
+        let span = &definition.span;
+        let mut explicit_names = None;
+        let values = match &definition.value {
             Value::Array(list) => list_values(&path, list, span).map_err(Diagnostics::from),
-            Value::Table(table) if table.is_empty() => Err(no_values(&path, span).into()),
+            Value::Table(table) if table.is_empty() => Err(no_values_error(&path, span).into()),
             Value::Table(table) if is_combinations(table) => {
                 let budget = CaseBudget {
                     cases_so_far: count_points(&self.axes),
                     limit: self.max_steps,
                 };
                 // A position such as `#17` would not say which locations were chosen.
-                expand_combinations(written, budget)
-                    .inspect(|lists| given_names = Some(lists.iter().map(format_value).collect()))
+                expand_combinations(definition, budget).inspect(|lists| {
+                    explicit_names = Some(lists.iter().map(format_value).collect())
+                })
             }
             Value::Table(table) if range::is_range(table) => {
                 range::expand_range(&path, table, span, self.max_steps)
             }
-            Value::Table(named) => {
-                given_names = Some(named.iter().map(|value| value.key.clone()).collect());
-                Ok(named.iter().map(|value| value.node.clone()).collect())
+            Value::Table(named_values) => {
+                explicit_names = Some(named_values.iter().map(|value| value.key.clone()).collect());
+                Ok(named_values
+                    .iter()
+                    .map(|value| value.node.clone())
+                    .collect())
             }
-            _ => match range::integer_bounds(written) {
+            _ => match range::integer_bounds(definition) {
                 Some(bounds) => {
                     range::expand_integers(bounds, span, self.max_steps).map_err(Diagnostics::from)
                 }
-                None => Err(not_a_list(&path, span).into()),
+                None => Err(not_a_list_error(&path, span).into()),
             },
         };
 
@@ -372,9 +376,9 @@ impl AxisReader {
                 path,
                 span: key_span.clone(),
                 keys,
-                value_names: given_names.unwrap_or_else(|| default_names(&values)),
+                value_names: explicit_names.unwrap_or_else(|| default_names(&values)),
                 values,
-                written: written.clone(),
+                definition: definition.clone(),
             }),
             Err(errors) => self.errors.extend(errors),
         }
@@ -393,7 +397,7 @@ impl AxisReader {
     }
 
     /// Reads the list of keys that the axis `name`, which is written at `span`, changes together.
-    fn read_joint_keys(&mut self, name: &str, span: &SourceRange, list: &Node) -> Vec<KeyPath> {
+    fn read_key_list(&mut self, name: &str, span: &SourceRange, list: &Node) -> Vec<KeyPath> {
         const EXAMPLE: &str =
             "use ttl = { keys = [\"edge.ttl\", \"upper.ttl\"], values = [\"30s\", \"60s\"] }";
 
@@ -414,13 +418,13 @@ impl AxisReader {
     }
 }
 
-fn not_a_list(path: &str, span: &SourceRange) -> Diagnostic {
+fn not_a_list_error(path: &str, span: &SourceRange) -> Diagnostic {
     let message = format!("`{path}` must be a list of values");
     let help = "use a list, such as [1, 2, 3], or a range, such as \"1..5\" or { from = 1, to = 9, steps = 5 }";
     Diagnostic::new_with_help(message, span.clone(), help)
 }
 
-fn no_values(path: &str, span: &SourceRange) -> Diagnostic {
+fn no_values_error(path: &str, span: &SourceRange) -> Diagnostic {
     Diagnostic::unlabeled(format!("`{path}` has no values"), span.clone())
 }
 
@@ -428,7 +432,7 @@ fn no_values(path: &str, span: &SourceRange) -> Diagnostic {
 /// values.
 fn list_values(path: &str, list: &[Node], span: &SourceRange) -> Result<Vec<Node>, Diagnostic> {
     if list.is_empty() {
-        return Err(no_values(path, span));
+        return Err(no_values_error(path, span));
     }
 
     let mut seen = BTreeMap::new();
@@ -502,7 +506,7 @@ mod tests {
     }
 
     #[test]
-    fn an_axis_needs_values() {
+    fn rejects_axis_without_values() {
         for axis in [
             "[]",
             "{}",
@@ -515,7 +519,7 @@ mod tests {
     }
 
     #[test]
-    fn no_key_beside_the_values_is_ignored() {
+    fn rejects_unknown_or_malformed_axis_keys() {
         for axis in ["keys = ['seed'], values = [1]", "values.one = 1"] {
             assert!(errors(&format!("x = {{ {axis} }}")).is_empty());
             assert_eq!(

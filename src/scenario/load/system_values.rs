@@ -3,9 +3,9 @@
 use itertools::Itertools;
 
 use super::SourceText;
-use super::drafts::Layers;
+use super::merged::Layers;
 use super::topics::Topic;
-use crate::presets::{Evidence, Preset};
+use crate::presets::{Preset, Provenance};
 use crate::text::{Document, Node, quoted};
 
 /// A value that describes the system, not its workload. A distribution is one value.
@@ -14,20 +14,20 @@ pub struct SystemValue {
     /// Its key, as for `--set`.
     pub path: String,
     /// The value, as one line of TOML.
-    pub written: String,
+    pub toml: String,
     /// Its namespace; `None` for sites, clients and the network.
     pub namespace: Option<String>,
     /// What it is about.
     pub topic: Topic,
     /// What its preset says about it; `None` if the user has written it, or a part of it while no
     /// other part is assumed.
-    pub evidence: Option<Evidence>,
+    pub provenance: Option<Provenance>,
 }
 
 impl SystemValue {
     /// Whether it comes from a preset, and nothing published or measured fixes it.
     pub fn is_assumed(&self) -> bool {
-        self.evidence == Some(Evidence::Assumed)
+        self.provenance == Some(Provenance::Assumed)
     }
 }
 
@@ -35,24 +35,24 @@ impl SystemValue {
 ///
 /// # Panics
 /// If the preset is invalid, which no built-in one is.
-pub fn values_of_preset(preset: &Preset) -> Vec<SystemValue> {
+pub fn preset_system_values(preset: &Preset) -> Vec<SystemValue> {
     system_values(&preset_document(preset))
 }
 
 fn preset_document(preset: &Preset) -> Document {
     let text = format!("namespace.kv.system = \"{}\"", preset.name);
     let no_files = |_: &str| Err("presets name no files".to_owned());
-    let mut drafts = Layers::read(
+    let mut merged_scenarios = Layers::read(
         &SourceText::new(preset.name, text.as_bytes(), &no_files),
         &[],
     )
-    .and_then(|layers| layers.drafts("", &no_files))
+    .and_then(|layers| layers.scenarios("", &no_files))
     .expect("the tests load every preset");
-    drafts.swap_remove(0).document
+    merged_scenarios.swap_remove(0).document
 }
 
 /// The values of a case; none if it builds on no preset, because it then assumes nothing.
-pub(super) fn values_of_case(document: &Document) -> Vec<SystemValue> {
+pub(super) fn case_system_values(document: &Document) -> Vec<SystemValue> {
     if !document.has_preset() {
         return Vec::new();
     }
@@ -76,8 +76,8 @@ fn collect<'d>(
         return;
     }
 
-    let whole = Topic::for_whole(keys);
-    if whole.is_none()
+    let atomic_topic = Topic::for_atomic_value(keys);
+    if atomic_topic.is_none()
         && let Some(table) = node.as_table()
         && !table.is_empty()
     {
@@ -89,48 +89,50 @@ fn collect<'d>(
         return;
     }
 
-    let Some(topic) = whole.or_else(|| Topic::for_other(keys)) else {
+    let Some(topic) = atomic_topic.or_else(|| Topic::fallback_for(keys)) else {
         return;
     };
-    let evidence = match evidence(document, node) {
-        Some(Evidence::Unmarked) if has_source_as_data(document, keys) => Some(Evidence::Published),
-        evidence => evidence,
+    let provenance = match provenance(document, node) {
+        Some(Provenance::Unmarked) if has_embedded_source(document, keys) => {
+            Some(Provenance::Published)
+        }
+        provenance => provenance,
     };
     values.push(SystemValue {
         path: keys.iter().map(|key| quoted(key)).join("."),
-        written: node.to_inline(),
+        toml: node.to_inline(),
         namespace: (keys[0] == "namespace").then(|| keys[1].to_owned()),
         topic,
-        evidence,
+        provenance,
     });
 }
 
 /// The weakest mark among the parts of a value. A part that is not from a preset voids what is
 /// known about the whole, but an assumed part stays assumed.
-fn evidence(document: &Document, node: &Node) -> Option<Evidence> {
+fn provenance(document: &Document, node: &Node) -> Option<Provenance> {
     if let Some(table) = node.as_table()
         && !table.is_empty()
     {
-        let mut weakest = Evidence::Published;
-        let mut is_changed = false;
+        let mut weakest = Provenance::Published;
+        let mut is_overridden = false;
         for entry in table {
-            match evidence(document, &entry.node) {
-                Some(mark) => weakest = weakest.max(mark),
-                None => is_changed = true,
+            match provenance(document, &entry.node) {
+                Some(entry_provenance) => weakest = weakest.max(entry_provenance),
+                None => is_overridden = true,
             }
         }
-        if is_changed && weakest != Evidence::Assumed {
+        if is_overridden && weakest != Provenance::Assumed {
             return None;
         }
         return Some(weakest);
     }
 
-    Evidence::in_document(document, &node.span)
+    Provenance::in_document(document, &node.span)
 }
 
 /// Price lists and limits name their own sources. But a page of limits does not say what customers
 /// can adjust.
-fn has_source_as_data(document: &Document, keys: &[&str]) -> bool {
+fn has_embedded_source(document: &Document, keys: &[&str]) -> bool {
     match keys {
         ["namespace", _, "price", "list"] => true,
         ["namespace", name, "limits", key, ..] if *key != "adjustable" => {
@@ -147,13 +149,16 @@ mod tests {
     use crate::presets;
 
     fn assert_has_topic<'d>(document: &Document, keys: &[&'d str], node: &'d Node) {
-        if Topic::for_whole(keys).or(Topic::for_other(keys)).is_some() {
+        if Topic::for_atomic_value(keys)
+            .or(Topic::fallback_for(keys))
+            .is_some()
+        {
             return;
         }
         let Some(table) = node.as_table() else {
             let is_name = matches!(keys, [.., "at" | "source"]);
             assert!(
-                is_name || evidence(document, node) != Some(Evidence::Assumed),
+                is_name || provenance(document, node) != Some(Provenance::Assumed),
                 "{keys:?} needs a topic"
             );
             return;
@@ -165,7 +170,7 @@ mod tests {
 
     /// Summaries can't list an assumption that has no topic.
     #[test]
-    fn each_assumption_of_a_preset_has_a_topic() {
+    fn every_preset_assumption_has_topic() {
         for preset in presets() {
             let document = preset_document(preset);
             assert_has_topic(&document, &[], document.root());

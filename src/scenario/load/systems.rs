@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 use edgelag_model::cache::Tier;
 
-use super::extends::{Chain, is_scenario_file, read_scenario_file, take_key};
+use super::extends::{ExtendsChain, is_scenario_file, read_scenario_file, take_key};
 use super::patch::{Edit, Patch, merge_namespace};
 use super::regions;
 use super::shape::Shape;
@@ -50,7 +50,7 @@ impl Systems {
         files: &Files,
     ) -> Result<Systems, LoadError> {
         let preview = patch.preview(document);
-        check_counts(&preview).map_err(|errors| preview.failure(errors))?;
+        check_counts(&preview).map_err(|errors| preview.load_error(errors))?;
 
         let mut systems = Systems::default();
         let mut stores: BTreeMap<&str, Node> = BTreeMap::new();
@@ -63,7 +63,7 @@ impl Systems {
             if let Some(reference) = system_reference(&entry.node) {
                 name = reference.as_str().unwrap_or_default();
                 if !stores.contains_key(name) {
-                    let mut chain = Chain::default();
+                    let mut chain = ExtendsChain::default();
                     stores.insert(name, read_store(reference, document, files, &mut chain)?);
                 }
                 store.value = stores[name].value.clone();
@@ -88,13 +88,14 @@ impl Systems {
 
     /// The preset of each namespace that has one, by the name of the namespace.
     pub(super) fn presets(&self) -> BTreeMap<String, &'static Preset> {
-        let all = self.namespaces.iter();
-        all.filter_map(|it| Some((it.namespace.key.clone(), preset_named(&it.name)?)))
+        let systems = self.namespaces.iter();
+        systems
+            .filter_map(|system| Some((system.namespace.key.clone(), preset_named(&system.name)?)))
             .collect()
     }
 
     /// Adapts each preset to the `replicas` that its namespace has in `document`.
-    pub(super) fn follow_replicas(&self, document: &mut Document) -> Result<(), Diagnostics> {
+    pub(super) fn adapt_to_replicas(&self, document: &mut Document) -> Result<(), Diagnostics> {
         for system in self
             .namespaces
             .iter()
@@ -109,14 +110,14 @@ impl Systems {
 
     /// Replaces the presets' layout-dependent settings with a reference to each preset, so that
     /// they still follow the replicas when the document is saved and loaded again.
-    pub(super) fn refer_to_presets(&self, document: &mut Document) {
+    pub(super) fn restore_preset_references(&self, document: &mut Document) {
         for (namespace, preset) in self.presets() {
             let namespace = quoted(&namespace);
             for path in regions::inherited_layout_paths(document, &namespace) {
                 document.take(&path);
             }
 
-            let span = document.span_of(&format!("namespace.{namespace}"));
+            let span = document.span_at(&format!("namespace.{namespace}"));
             let name = Node {
                 span: span.clone(),
                 value: Value::String(preset.name.to_owned()),
@@ -127,7 +128,7 @@ impl Systems {
     }
 
     /// Returns the namespaces whose store, in the finished `document`, comes from a system alone.
-    pub(super) fn unmodified(&self, document: &Document) -> BTreeSet<String> {
+    pub(super) fn unmodified_namespaces(&self, document: &Document) -> BTreeSet<String> {
         let is_unmodified = |system: &&NamespaceSystem| {
             let path = format!("namespace.{}", quoted(&system.namespace.key));
             document.entries(&path).all(|entry| {
@@ -153,7 +154,7 @@ impl Systems {
         {
             let existing = root
                 .get("namespace")
-                .and_then(|all| all.get(&namespace.key));
+                .and_then(|namespaces| namespaces.get(&namespace.key));
             let store = match existing {
                 None => replaced_store.as_ref().unwrap_or(store),
                 Some(node) if node.is_off() => store,
@@ -169,18 +170,20 @@ impl Systems {
     pub(super) fn check_policies(&self, document: &Document) -> Result<(), Diagnostic> {
         for system in &self.namespaces {
             let path = format!("namespace.{}.replication", quoted(&system.namespace.key));
-            let (Some(own), Some(merged)) = (system.store.get("replication"), document.get(&path))
+            let (Some(system_policy), Some(merged_policy)) =
+                (system.store.get("replication"), document.get(&path))
             else {
                 continue;
             };
 
             // A bare `"quorum"` selects the defaults of that policy, not the system's settings.
-            if let Some((name, _)) = selected_choice(own)
-                && let Some((other, span)) = selected_choice(merged)
-                && (other != name || (has_settings(own) && !has_settings(merged)))
+            if let Some((name, _)) = selected_choice(system_policy)
+                && let Some((merged_name, span)) = selected_choice(merged_policy)
+                && (merged_name != name
+                    || (has_settings(system_policy) && !has_settings(merged_policy)))
             {
                 let message = format!(
-                    "`{other}` would replace the `{name}` policy of `{}`",
+                    "`{merged_name}` would replace the `{name}` policy of `{}`",
                     system.name
                 );
                 let help = "a namespace has either a `system` or a `replication` policy of its own; \
@@ -192,25 +195,29 @@ impl Systems {
     }
 
     /// Checks that no edit that adjusts a cache of the `other` systems adds a cache to these.
-    pub(super) fn check_caches_fit(
+    pub(super) fn check_no_added_caches(
         &self,
         other: &Systems,
         document: &Document,
     ) -> Result<(), Diagnostic> {
-        for (system, rival) in self.namespaces.iter().zip(&other.namespaces) {
+        for (system, other_system) in self.namespaces.iter().zip(&other.namespaces) {
             for tier in Tier::ALL.map(Tier::name) {
                 let path = format!("namespace.{}.cache.{tier}", quoted(&system.namespace.key));
-                if let Some(added) = document.get(&path).filter(|cache| !cache.is_off())
+                if let Some(added_cache) = document.get(&path).filter(|cache| !cache.is_off())
                     && !system.has_cache(tier)
-                    && rival.has_cache(tier)
+                    && other_system.has_cache(tier)
                 {
                     let message = format!(
                         "`cache.{tier}` applies to `{}`, but `{}` has no such cache",
-                        rival.name, system.name
+                        other_system.name, system.name
                     );
                     let help = "remove it, or give each system its own settings in a variant: \
                                 [variant.NAME] system = …";
-                    return Err(Diagnostic::new_with_help(message, added.span.clone(), help));
+                    return Err(Diagnostic::new_with_help(
+                        message,
+                        added_cache.span.clone(),
+                        help,
+                    ));
                 }
             }
         }
@@ -270,15 +277,15 @@ fn read_replaced_store(
         return Ok(None);
     };
 
-    let earlier = Patch {
+    let before_removal = Patch {
         edits: patch.edits[..removal].to_vec(),
     }
     .preview(document);
-    let reference = earlier
+    let reference = before_removal
         .get(&format!("namespace.{}", quoted(namespace)))
         .and_then(system_reference);
     reference
-        .map(|reference| read_store(reference, document, files, &mut Chain::default()))
+        .map(|reference| read_store(reference, document, files, &mut ExtendsChain::default()))
         .transpose()
 }
 
@@ -320,12 +327,16 @@ fn read_store(
     reference: &Node,
     document: &mut Document,
     files: &Files,
-    chain: &mut Chain,
+    chain: &mut ExtendsChain,
 ) -> Result<Node, LoadError> {
-    let fail =
-        |problem| document.failure(Diagnostic::from_problem(problem, reference.span.clone()));
+    let fail = |problem| {
+        document.load_error(Diagnostic::from_input_error(
+            problem,
+            reference.span.clone(),
+        ))
+    };
     let name = reference.as_str().ok_or_else(|| {
-        fail(Problem::new(
+        fail(InputError::new(
             "expected the name of a preset, such as \"etcd\"",
         ))
     })?;
@@ -336,18 +347,18 @@ fn read_store(
         Document::from_private_bytes(name, &bytes)?
     } else {
         let preset = preset_named(name).ok_or_else(|| {
-            fail(Problem::new(format!("unknown system `{name}`")).help(suggest_preset(name)))
+            fail(InputError::new(format!("unknown system `{name}`")).help(suggest_preset(name)))
         })?;
         Document::parse(&format!("{PRESET_PREFIX}{name}"), preset.text)?
     };
     let mut store = document.include(text);
 
-    check_store_keys(&store, name).map_err(|error| document.failure(error))?;
+    check_store_keys(&store, name).map_err(|error| document.load_error(error))?;
     let Some(parent) = take_key(&mut store, SYSTEM) else {
         return Ok(store);
     };
     let mut merged = read_store(&parent, document, files, chain)?;
-    merge_namespace(&mut merged, store).map_err(|error| document.failure(error))?;
+    merge_namespace(&mut merged, store).map_err(|error| document.load_error(error))?;
     Ok(merged)
 }
 
@@ -356,8 +367,8 @@ fn check_store_keys(store: &Node, name: &str) -> Result<(), Diagnostic> {
     let scenario = Shape::scenario();
     let namespace = Shape::namespace();
     for Entry { key, key_span, .. } in store.as_table().into_iter().flatten() {
-        let is_of_scenario = scenario.has_field(key) && !namespace.has_field(key);
-        if is_of_scenario || WORKLOAD_KEYS.contains(&key.as_str()) {
+        let is_scenario_key = scenario.has_field(key) && !namespace.has_field(key);
+        if is_scenario_key || WORKLOAD_KEYS.contains(&key.as_str()) {
             let message = format!("`{name}` is not a system: it sets `{key}`");
             let help = "a system can only set the namespace keys that describe the store; \
                         for an example, run `edgelag list presets etcd`";
@@ -396,10 +407,10 @@ fn path_components(system: &str) -> Vec<&str> {
 
 /// The shortest suffix of `path` that no other path in `all` ends with. `all` includes `path`
 /// itself. If every suffix is shared, the whole path is returned.
-fn shortest_unique_suffix<'a>(path: &'a [&'a str], all: &[Vec<&str>]) -> &'a [&'a str] {
+fn shortest_unique_suffix<'a>(path: &'a [&'a str], paths: &[Vec<&str>]) -> &'a [&'a str] {
     for start in (0..path.len()).rev() {
         let suffix = &path[start..];
-        if all.iter().filter(|path| path.ends_with(suffix)).count() == 1 {
+        if paths.iter().filter(|path| path.ends_with(suffix)).count() == 1 {
             return suffix;
         }
     }

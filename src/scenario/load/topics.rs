@@ -115,7 +115,7 @@ impl Topic {
     }
 
     /// The topic of a key whose value is one whole, even if it is a table, as a distribution is.
-    pub(super) fn for_whole(keys: &[&str]) -> Option<Topic> {
+    pub(super) fn for_atomic_value(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "cache", rest @ ..] => return Topic::for_cache_key(rest),
             ["namespace", _, "replication", rest @ ..] => return Topic::for_replication_key(rest),
@@ -140,7 +140,7 @@ impl Topic {
     }
 
     /// The topic of any other value; `None` if it belongs to the workload, or only names something.
-    pub(super) fn for_other(keys: &[&str]) -> Option<Topic> {
+    pub(super) fn fallback_for(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "limits", "source"] | ["site", _, "at"] => return None,
             [

@@ -57,7 +57,7 @@ pub(super) fn read_variants(node: &Node) -> Result<Vec<VariantPatch>, Diagnostic
 
 /// Moves `variant.NAME.KEY` behind the variant's other keys. They apply in order, so a flag that
 /// replaces an early one could otherwise be undone by a later one.
-pub(super) fn move_to_end_of_variant(path: &[Segment], root: &mut Node) {
+pub(super) fn move_variant_key_last(path: &[Segment], root: &mut Node) {
     fn child<'a>(node: &'a mut Node, segment: &Segment) -> Option<&'a mut Node> {
         match &mut node.value {
             Value::Table(table) => table.get_mut(&segment.key),
@@ -67,7 +67,7 @@ pub(super) fn move_to_end_of_variant(path: &[Segment], root: &mut Node) {
 
     if let [section, name, key] = path
         && section.key == super::VARIANTS
-        && let Some(variant) = child(root, section).and_then(|all| child(all, name))
+        && let Some(variant) = child(root, section).and_then(|variants| child(variants, name))
         && let Value::Table(table) = &mut variant.value
         && let Some(node) = table.take(&key.key)
     {
@@ -80,14 +80,14 @@ pub(super) fn move_to_end_of_variant(path: &[Segment], root: &mut Node) {
 }
 
 fn too_few_variants_error(variants: &Table, span: &SourceRange) -> Diagnostic {
-    let Some(only) = variants.iter().next() else {
+    let Some(variant) = variants.iter().next() else {
         return Diagnostic::new_with_help("the table `variant` is empty", span.clone(), EXAMPLE);
     };
 
-    let name = &only.key;
+    let name = &variant.key;
     let message = format!("`{name}` is the only variant; a comparison needs at least two");
     let help = "add an empty variant for the unchanged scenario: [variant.baseline]";
-    Diagnostic::new_with_help(message, only.key_span.clone(), help)
+    Diagnostic::new_with_help(message, variant.key_span.clone(), help)
 }
 
 fn check_variant_name<'a>(
@@ -96,10 +96,14 @@ fn check_variant_name<'a>(
     errors: &mut Vec<Diagnostic>,
 ) {
     if let Err(problem) = check_name(&variant.key) {
-        errors.push(Diagnostic::from_problem(problem, variant.key_span.clone()));
+        errors.push(Diagnostic::from_input_error(
+            problem,
+            variant.key_span.clone(),
+        ));
     }
-    if let Some(similar) = earlier_names.add(&variant.key) {
-        let message = format!("this variant name differs from `{similar}` only in capitalization");
+    if let Some(similar_name) = earlier_names.insert(&variant.key) {
+        let message =
+            format!("this variant name differs from `{similar_name}` only in capitalization");
         errors.push(Diagnostic::unlabeled(message, variant.key_span.clone()));
     }
 }

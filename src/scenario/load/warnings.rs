@@ -4,34 +4,34 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 
 use edgelag_model::case::Case;
-use edgelag_model::faults::Schedule;
+use edgelag_model::faults::FaultSchedule;
 
 use super::Scenario;
-use crate::check::missing_results::thresholds_without_results;
-use crate::check::system_limits::beyond_limits;
+use crate::check::missing_results::missing_result_warnings;
+use crate::check::system_limits::system_limit_warnings;
 use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
 use crate::check::warnings::faults::{harmless_faults, impatient_clients, missing_repairs};
 use crate::check::warnings::overload::{billed_without_capacity, overloads};
 use crate::check::warnings::samples::sample_warnings;
 use crate::check::warnings::traces::trace_warnings;
-use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_warnings};
-use crate::check::warnings::{Occasion, Warning, key_in};
+use crate::check::warnings::workload::{hot_writes, partial_day_cost_warnings, peak_warnings};
+use crate::check::warnings::{Warning, WarningMode, key_in};
 use crate::text::{Notice, Severity, quoted};
 
 impl Scenario {
     /// The warnings about the scenario. A warning that applies to several cases appears only once,
     /// with the number of those cases.
     pub fn warnings(&self) -> Vec<String> {
-        self.warnings_for(Occasion::Check)
+        self.warnings_for(WarningMode::Check)
     }
 
-    /// Returns the warning messages for [`Occasion::Run`].
-    pub fn warnings_besides_summary(&self) -> Vec<String> {
-        self.warnings_for(Occasion::Run)
+    /// Returns the warning messages for [`WarningMode::Run`].
+    pub fn run_warnings(&self) -> Vec<String> {
+        self.warnings_for(WarningMode::Run)
     }
 
-    fn warnings_for(&self, occasion: Occasion) -> Vec<String> {
-        self.notices(occasion)
+    fn warnings_for(&self, mode: WarningMode) -> Vec<String> {
+        self.notices(mode)
             .iter()
             .filter(|notice| notice.severity == Severity::Warning)
             .map(|notice| notice.message().to_owned())
@@ -39,29 +39,29 @@ impl Scenario {
     }
 
     /// Returns the warnings with their source lines, followed by the notes.
-    pub fn notices(&self, occasion: Occasion) -> Vec<Notice> {
+    pub fn notices(&self, mode: WarningMode) -> Vec<Notice> {
         let mut groups: IndexMap<String, WarningGroup> = IndexMap::new();
         for (position, case) in self.cases.iter().enumerate() {
-            for warning in case_warnings(self, case, occasion) {
+            for warning in case_warnings(self, case, mode) {
                 let subject = warning.subject.clone();
-                let first = WarningGroup {
+                let new_group = WarningGroup {
                     warning,
                     first_case: position,
                     count: 0,
                 };
-                groups.entry(subject).or_insert(first).count += 1;
+                groups.entry(subject).or_insert(new_group).count += 1;
             }
         }
 
         let mut notices = self.setting_warnings.clone();
         notices.extend(groups.into_values().map(|group| group.into_notice(self)));
 
-        let mut across_cases = thresholds_without_results(&self.cases, occasion);
-        across_cases.extend(limiting_upper_ttls(&self.cases, |case, namespace| {
+        let mut cross_case_warnings = missing_result_warnings(&self.cases, mode);
+        cross_case_warnings.extend(limiting_upper_ttls(&self.cases, |case, namespace| {
             self.changes_only_edge_ttl(case, namespace)
         }));
         notices.extend(
-            across_cases
+            cross_case_warnings
                 .into_iter()
                 .map(|warning| warning.locate(&self.inputs[0].document)),
         );
@@ -79,7 +79,7 @@ impl Scenario {
         let is_from_preset = |tier: &str| {
             let path = format!("namespace.{}.cache.{tier}.ttl", quoted(namespace));
             let mut values = self.inputs[case].system_values.iter();
-            values.any(|value| value.path == path && value.evidence.is_some())
+            values.any(|value| value.path == path && value.provenance.is_some())
         };
         is_from_preset("upper") && !is_from_preset("edge")
     }
@@ -110,21 +110,21 @@ impl WarningGroup {
     }
 }
 
-fn case_warnings(scenario: &Scenario, case: &Case, occasion: Occasion) -> Vec<Warning> {
+fn case_warnings(scenario: &Scenario, case: &Case, mode: WarningMode) -> Vec<Warning> {
     let mut warnings = Vec::new();
-    if occasion == Occasion::Check {
+    if mode == WarningMode::Check {
         // A search may well start from an overload, such as a single machine.
         if scenario.search.is_none() {
             warnings.extend(overloads(case));
         }
-        warnings.extend(beyond_limits(case));
+        warnings.extend(system_limit_warnings(case));
     }
 
     warnings.extend(fault_warnings(case));
     warnings.extend(hot_writes(case));
     warnings.extend(harmless_faults(case));
     warnings.extend(impatient_clients(case));
-    warnings.extend(costs_of_partial_days(case));
+    warnings.extend(partial_day_cost_warnings(case));
     warnings.extend(billed_without_capacity(case));
     warnings.extend(peak_warnings(case));
     warnings.extend(unshared_fetches(case));
@@ -134,10 +134,10 @@ fn case_warnings(scenario: &Scenario, case: &Case, occasion: Occasion) -> Vec<Wa
         let text = "one trial gives no confidence intervals; set `trials` to 2 or more";
         warnings.push(Warning::new("trials", text.to_owned()));
     }
-    for clients in &case.populations {
-        if let Some(trace) = &clients.trace {
-            let key = key_in("client", &clients.name, "trace");
-            let texts = trace_warnings(&clients.name, trace, case.duration);
+    for group in &case.client_groups {
+        if let Some(trace) = &group.trace {
+            let key = key_in("client", &group.name, "trace");
+            let texts = trace_warnings(&group.name, trace, case.duration);
             warnings.extend(texts.into_iter().map(|text| Warning::new(&key, text)));
         }
     }
@@ -154,7 +154,7 @@ fn case_warnings(scenario: &Scenario, case: &Case, occasion: Occasion) -> Vec<Wa
 fn fault_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for fault in &case.faults {
-        if let Schedule::At { from, .. } = fault.schedule
+        if let FaultSchedule::At { from, .. } = fault.schedule
             && from < case.warmup
         {
             let text = format!(

@@ -35,9 +35,9 @@ pub(super) fn namespace_paths(document: &Document, keys: &[&str]) -> Vec<String>
 
 /// The namespaces that two scenarios have in common, quoted for paths.
 pub(super) fn common_namespaces(first: &Document, second: &Document) -> Vec<String> {
-    let in_second = quoted_keys(second, "namespace");
+    let second_names = quoted_keys(second, "namespace");
     let mut names = quoted_keys(first, "namespace");
-    names.retain(|name| in_second.contains(name));
+    names.retain(|name| second_names.contains(name));
     names
 }
 
@@ -51,7 +51,7 @@ pub(super) fn workload_paths(document: &Document, namespaces: &[String]) -> Inde
         }
         for key in TIMEOUT_KEYS {
             let path = format!("namespace.{name}.{key}");
-            if has_own_value(document, &path) {
+            if is_set_by_user(document, &path) {
                 paths.insert(path);
             }
         }
@@ -67,7 +67,7 @@ pub(super) fn workload_paths(document: &Document, namespaces: &[String]) -> Inde
 }
 
 /// Whether there is a value at a path, and it is not that of a preset.
-pub(super) fn has_own_value(document: &Document, path: &str) -> bool {
+pub(super) fn is_set_by_user(document: &Document, path: &str) -> bool {
     let value = document.get(path);
     value.is_some_and(|value| !document.is_in_preset(&value.span))
 }

@@ -6,7 +6,7 @@ use crate::text::Document;
 
 /// Where a value of a preset comes from. The best evidence is first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Evidence {
+pub enum Provenance {
     /// A source states it: `[1]`.
     Published,
     /// We or others have measured it: `MEASURED [1]`.
@@ -20,46 +20,46 @@ pub enum Evidence {
     Unmarked,
 }
 
-const KEYWORDS: [(&str, Evidence); 3] = [
-    ("ASSUMPTION", Evidence::Assumed),
-    ("FITTED", Evidence::Fitted),
-    ("MEASURED", Evidence::Measured),
+const KEYWORDS: [(&str, Provenance); 3] = [
+    ("ASSUMPTION", Provenance::Assumed),
+    ("FITTED", Provenance::Fitted),
+    ("MEASURED", Provenance::Measured),
 ];
 
-impl Evidence {
+impl Provenance {
     /// Returns the evidence for the value at `span`, or `None` if it doesn't come from a preset.
-    pub(crate) fn in_document(document: &Document, span: &Range<usize>) -> Option<Evidence> {
+    pub(crate) fn in_document(document: &Document, span: &Range<usize>) -> Option<Provenance> {
         let source = document.sources().locate(span)?;
         document
             .is_in_preset(span)
-            .then(|| Evidence::at(source.text, source.range))
+            .then(|| Provenance::at(source.text, source.range))
     }
 
     /// The mark of the value at `span` in the text of a preset: in the comments of its lines, or
     /// directly above them. A mark at the header of a table counts for values that have none.
-    fn at(text: &str, span: Range<usize>) -> Evidence {
-        let own = Evidence::in_comments(&comments_at(text, span.clone()));
-        if own != Evidence::Unmarked {
-            return own;
+    fn at(text: &str, span: Range<usize>) -> Provenance {
+        let value_mark = Provenance::from_comments(&comments_at(text, span.clone()));
+        if value_mark != Provenance::Unmarked {
+            return value_mark;
         }
 
         let Some(line_break) = text[..span.start].rfind("\n[") else {
-            return Evidence::Unmarked;
+            return Provenance::Unmarked;
         };
         let header = line_break + 1;
-        Evidence::in_comments(&comments_at(text, header..header))
+        Provenance::from_comments(&comments_at(text, header..header))
     }
 
     /// The first keyword counts; without one, a citation.
-    fn in_comments(comments: &str) -> Evidence {
-        let found = KEYWORDS
+    fn from_comments(comments: &str) -> Provenance {
+        let matches = KEYWORDS
             .into_iter()
-            .filter_map(|(word, evidence)| Some((comments.find(word)?, evidence)));
+            .filter_map(|(keyword, provenance)| Some((comments.find(keyword)?, provenance)));
 
-        match found.min() {
-            Some((_, evidence)) => evidence,
-            None if has_citation(comments) => Evidence::Published,
-            None => Evidence::Unmarked,
+        match matches.min() {
+            Some((_, provenance)) => provenance,
+            None if has_citation(comments) => Provenance::Published,
+            None => Provenance::Unmarked,
         }
     }
 }
@@ -67,8 +67,8 @@ impl Evidence {
 /// The comment lines directly above a span, followed by the comments in its own lines.
 fn comments_at(text: &str, span: Range<usize>) -> String {
     let start = text[..span.start].rfind('\n').map_or(0, |end| end + 1);
-    let rest_of_line = text[span.end..].lines().next().unwrap_or_default();
-    let end = span.end + rest_of_line.len();
+    let line_tail = text[span.end..].lines().next().unwrap_or_default();
+    let end = span.end + line_tail.len();
 
     let mut comments: Vec<&str> = text[..start]
         .lines()
@@ -97,26 +97,26 @@ mod tests {
     use super::*;
 
     /// The mark of the only `7` in a text.
-    fn mark_of_seven(text: &str) -> Evidence {
+    fn parse_mark(text: &str) -> Provenance {
         let start = text.find('7').unwrap();
-        Evidence::at(text, start..start + 1)
+        Provenance::at(text, start..start + 1)
     }
 
     #[test]
-    fn a_mark_is_in_the_line_of_its_value_or_directly_above() {
+    fn finds_trailing_preceding_and_header_marks() {
         for (text, expected) in [
-            ("a = 7  # [1]", Evidence::Published),
-            ("# MEASURED [1]\n# and more\na = 7", Evidence::Measured),
-            ("a = 7  # FITTED to [1]; no ASSUMPTION", Evidence::Fitted),
-            ("# See [1].\na = 7  # ASSUMPTION", Evidence::Assumed),
-            ("# ASSUMPTION\n\na = 7", Evidence::Unmarked),
-            ("# ASSUMPTION\nb = 1\na = 7", Evidence::Unmarked),
-            ("b = 1  # [1]\na = 7\nc = 2  # [1]", Evidence::Unmarked),
-            ("a = [7]  # see [below]", Evidence::Unmarked),
-            ("# ASSUMPTION\n[table]\nb = 1\na = 7", Evidence::Assumed),
-            ("# ASSUMPTION\n[table]\na = 7  # [1]", Evidence::Published),
+            ("a = 7  # [1]", Provenance::Published),
+            ("# MEASURED [1]\n# and more\na = 7", Provenance::Measured),
+            ("a = 7  # FITTED to [1]; no ASSUMPTION", Provenance::Fitted),
+            ("# See [1].\na = 7  # ASSUMPTION", Provenance::Assumed),
+            ("# ASSUMPTION\n\na = 7", Provenance::Unmarked),
+            ("# ASSUMPTION\nb = 1\na = 7", Provenance::Unmarked),
+            ("b = 1  # [1]\na = 7\nc = 2  # [1]", Provenance::Unmarked),
+            ("a = [7]  # see [below]", Provenance::Unmarked),
+            ("# ASSUMPTION\n[table]\nb = 1\na = 7", Provenance::Assumed),
+            ("# ASSUMPTION\n[table]\na = 7  # [1]", Provenance::Published),
         ] {
-            assert_eq!(mark_of_seven(text), expected, "{text}");
+            assert_eq!(parse_mark(text), expected, "{text}");
         }
     }
 }

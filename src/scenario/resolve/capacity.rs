@@ -1,6 +1,6 @@
 //! Checks the capacities of cache tiers and of `[site.NAME]` tables.
 
-use edgelag_base::{LocationIx, NamespaceIx, Problem};
+use edgelag_base::{InputError, LocationIx, NamespaceIx};
 use edgelag_model::cache::{Capacity, Tier};
 use edgelag_model::case::Case;
 use edgelag_model::station::ServerRole;
@@ -20,9 +20,9 @@ pub(super) fn check_capacities(
         for tier in [Tier::Edge, Tier::Upper] {
             if let Some(rules) = case.namespaces[index].tier(tier)
                 && let Some(capacity) = &rules.capacity
-                && let Err(problem) = check_sub_caches(case, *capacity.get_ref(), tier, &[index])
+                && let Err(error) = check_sub_caches(case, *capacity.get_ref(), tier, &[index])
             {
-                errors.push(Diagnostic::from_problem(problem, capacity.span()));
+                errors.push(Diagnostic::from_input_error(error, capacity.span()));
             }
         }
     }
@@ -38,7 +38,7 @@ pub(super) fn check_capacities(
         let mut caches = locations
             .iter()
             .flat_map(|&at| [(Tier::Edge, &edges[at]), (Tier::Upper, &uppers[at])]);
-        if caches.clone().all(|(_, users)| users.is_empty()) {
+        if caches.clone().all(|(_, namespaces)| namespaces.is_empty()) {
             errors.push(Diagnostic::new_with_help(
                 "the capacity has no effect: no namespace is cached at these locations",
                 capacity.span(),
@@ -47,10 +47,11 @@ pub(super) fn check_capacities(
         }
 
         // Report one problem. The other locations usually have the same one.
-        let checked = caches
-            .try_for_each(|(tier, users)| check_sub_caches(case, *capacity.get_ref(), tier, users));
-        if let Err(problem) = checked {
-            errors.push(Diagnostic::from_problem(problem, capacity.span()));
+        let result = caches.try_for_each(|(tier, namespaces)| {
+            check_sub_caches(case, *capacity.get_ref(), tier, namespaces)
+        });
+        if let Err(error) = result {
+            errors.push(Diagnostic::from_input_error(error, capacity.span()));
         }
     }
 }
@@ -61,27 +62,27 @@ fn check_sub_caches(
     case: &Case,
     capacity: Capacity,
     tier: Tier,
-    users: &[NamespaceIx],
-) -> Result<(), Problem> {
-    let mut users = users.iter().filter_map(|&index| {
+    namespaces: &[NamespaceIx],
+) -> Result<(), InputError> {
+    let mut namespaces = namespaces.iter().filter_map(|&index| {
         let namespace = &case.namespaces[index];
         Some((&namespace.name, namespace.tier(tier)?.sub_caches))
     });
-    let Some((first, sub_caches)) = users.next() else {
+    let Some((first, sub_caches)) = namespaces.next() else {
         return Ok(());
     };
 
-    if let Some((other, count)) = users.find(|&(_, count)| count != sub_caches) {
+    if let Some((other, count)) = namespaces.find(|&(_, count)| count != sub_caches) {
         let message = format!(
             "`{first}` and `{other}` share this cache, but have {sub_caches} and {count} sub-caches"
         );
         let help = "set the same `sub_caches` for both; a sub-cache is one machine, used by all \
                     namespaces";
-        return Err(Problem::new(message).help(help));
+        return Err(InputError::new(message).help(help));
     }
 
     if (1..u64::from(sub_caches)).contains(&capacity.limit.amount()) {
-        return Err(Problem::new(format!(
+        return Err(InputError::new(format!(
             "the capacity is too small for {sub_caches} sub-caches: no value fits into one of them"
         )));
     }

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 
 use edgelag_base::NamespaceIx;
-use edgelag_base::limits::{POPULATIONS, RECEIVERS};
-use edgelag_model::case::{Case, ChangeStream, Namespace, Population};
+use edgelag_base::limits::{CLIENT_GROUPS, RECEIVERS};
+use edgelag_model::case::{Case, ChangeStream, ClientGroup, Namespace};
 
 use crate::check::names::find_namespace;
 use crate::spec::OptionalValue;
@@ -35,8 +35,8 @@ pub(super) fn resolve_change_stream(
         return None;
     }
 
-    for end in [receiver, source] {
-        if let Some(conflicts) = &file.namespace_at(end).conflicts
+    for endpoint in [receiver, source] {
+        if let Some(conflicts) = &file.namespace_at(endpoint).conflicts
             && conflicts.get_ref().merges()
         {
             errors.push(Diagnostic::new_with_help(
@@ -66,7 +66,7 @@ pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Op
     // Without a cycle, the chain visits each namespace with a source at most once.
     for _ in 0..=RECEIVERS {
         let source = file.namespace_at(current).source.value();
-        match source.and_then(|source| file.namespace_named(source.namespace.get_ref())) {
+        match source.and_then(|source| file.find_namespace(source.namespace.get_ref())) {
             Some(next) => current = next,
             None => return Some(current),
         }
@@ -76,7 +76,10 @@ pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Op
 
 /// Checks that at most [`RECEIVERS`] namespaces have a `source`.
 pub(super) fn check_receiver_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
-    let mut sources = file.namespace.values().filter_map(|it| it.source.as_ref());
+    let mut sources = file
+        .namespace
+        .values()
+        .filter_map(|spec| spec.source.as_ref());
     let Some(source) = sources.nth(RECEIVERS) else {
         return Ok(());
     };
@@ -85,14 +88,15 @@ pub(super) fn check_receiver_count(file: &ScenarioFile) -> Result<(), Diagnostic
     Err(Diagnostic::unlabeled(message, source.span()))
 }
 
-/// Checks that [`rebuild_change_populations`] adds at most [`POPULATIONS`] to those of the clients.
-pub(super) fn check_change_count(
+/// Checks that [`rebuild_change_client_groups`] adds at most [`CLIENT_GROUPS`] to those of the clients.
+pub(super) fn check_change_group_count(
     file: &ScenarioFile,
-    clients: &[Population],
+    clients: &[ClientGroup],
 ) -> Result<(), Diagnostic> {
     let mut count = 0;
     for (receiver, spec) in file.namespace_indices().zip(file.namespace.values()) {
-        let (Some(written), Some(source)) = (&spec.source, original_source(file, receiver)) else {
+        let (Some(source_spec), Some(source)) = (&spec.source, original_source(file, receiver))
+        else {
             continue;
         };
 
@@ -100,12 +104,12 @@ pub(super) fn check_change_count(
             .iter()
             .filter(|clients| clients.namespace == source && clients.writes_per_second() > 0.0)
             .count();
-        if count > POPULATIONS {
+        if count > CLIENT_GROUPS {
             let message = format!(
                 "pairs of writing clients and a namespace that receives their changes exceed the \
-                 limit of {POPULATIONS}"
+                 limit of {CLIENT_GROUPS}"
             );
-            return Err(Diagnostic::unlabeled(message, written.span()));
+            return Err(Diagnostic::unlabeled(message, source_spec.span()));
         }
     }
     Ok(())
@@ -119,12 +123,12 @@ pub(super) fn check_change_count(
 ///
 /// These populations only supply rates for estimates, such as the load of servers. In the
 /// simulation, each change is caused by a commit in the source.
-pub(super) fn rebuild_change_populations(
+pub(super) fn rebuild_change_client_groups(
     file: &ScenarioFile,
     client_count: usize,
-    populations: &mut Vec<Population>,
+    client_groups: &mut Vec<ClientGroup>,
 ) {
-    populations.truncate(client_count);
+    client_groups.truncate(client_count);
 
     let mut changes = Vec::new();
     for receiver in file.namespace_indices() {
@@ -132,14 +136,14 @@ pub(super) fn rebuild_change_populations(
             Some(source) if source != receiver => source,
             _ => continue,
         };
-        for clients in populations
+        for clients in client_groups
             .iter()
             .filter(|clients| clients.namespace == source)
         {
             changes.extend(clients.as_changes_in(receiver));
         }
     }
-    populations.extend(changes);
+    client_groups.extend(changes);
 }
 
 /// Checks the namespaces with a source, and the faults that pause their streams.
@@ -180,7 +184,7 @@ fn check_same_keys(
         ));
     }
 
-    if receiver.catalog.existing() != source.catalog.existing() {
+    if receiver.catalog.existing_fraction() != source.catalog.existing_fraction() {
         errors.push(Diagnostic::new_with_help(
             "a namespace and its source must start with the same values",
             receiver_spec.keys.span(),
@@ -196,7 +200,7 @@ fn check_no_writers(
     client_specs: &[Cow<ClientSpec>],
     errors: &mut Vec<Diagnostic>,
 ) {
-    for (clients, spec) in case.populations.iter().zip(client_specs) {
+    for (clients, spec) in case.client_groups.iter().zip(client_specs) {
         if let Some(name) = &spec.namespace
             && *name.get_ref() == receiver.name
             && clients.writes_per_second() > 0.0
@@ -219,7 +223,7 @@ fn check_paused_streams(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
         };
 
         for name in namespaces {
-            if let Some(namespace) = file.namespace_named(name.get_ref())
+            if let Some(namespace) = file.find_namespace(name.get_ref())
                 && file.namespace_at(namespace).source.is_none()
             {
                 errors.push(Diagnostic::new_with_help(

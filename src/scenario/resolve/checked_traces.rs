@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use edgelag_base::limits::COMPACT_TRACE_ROWS;
-use edgelag_base::{Duration, LocationIx, Problem, Time};
+use edgelag_base::{Duration, InputError, LocationIx, Time};
 use edgelag_model::case::{Trace, TraceCounts};
 use edgelag_model::workload::{
     BadRow, CompactRows, Mix, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows,
@@ -14,7 +14,7 @@ use edgelag_model::workload::{
 use crate::text::{Diagnostic, Files, SourceRange};
 
 /// Maximum number of different problems of rows that an error lists.
-const MAX_LISTED_PROBLEMS: usize = 10;
+const MAX_LISTED_ERRORS: usize = 10;
 
 /// The resolutions of timestamps that logs commonly have, in seconds, the coarsest first.
 const COMMON_RESOLUTIONS: [u64; 2] = [60, 1];
@@ -27,7 +27,7 @@ type OperationCounts = [u64; 4];
 pub(super) struct CheckedTrace {
     pub(super) trace: Trace,
     /// Whether its rows name locations.
-    pub(super) names_locations: bool,
+    pub(super) has_locations: bool,
     /// The counts for each location, indexed by [`LocationIx`]. The list ends with the last
     /// location that has rows. Rows that name no location are counted at index 0.
     operations: Vec<OperationCounts>,
@@ -66,7 +66,7 @@ pub(super) struct TraceRequest {
     pub(super) skip_bad_rows: bool,
 }
 
-/// Why a trace cannot be replayed. Unlike a [`Problem`], it can have many lines of help, in which
+/// Why a trace cannot be replayed. Unlike a [`InputError`], it can have many lines of help, in which
 /// it lists the bad rows.
 pub(super) struct TraceError {
     message: String,
@@ -81,11 +81,11 @@ impl TraceError {
     }
 }
 
-impl From<Problem> for TraceError {
-    fn from(problem: Problem) -> TraceError {
+impl From<InputError> for TraceError {
+    fn from(error: InputError) -> TraceError {
         TraceError {
-            message: problem.message,
-            help: problem.help.into_iter().collect(),
+            message: error.message,
+            help: error.help.into_iter().collect(),
         }
     }
 }
@@ -109,7 +109,7 @@ struct CachedTrace {
 
 impl TraceCache {
     /// Forgets the traces that the last case did not replay.
-    pub(super) fn begin_case(&mut self) {
+    pub(super) fn start_case(&mut self) {
         self.entries.retain(|entry| entry.is_used);
         for entry in &mut self.entries {
             entry.is_used = false;
@@ -129,8 +129,8 @@ impl TraceCache {
         files: &Files,
         keys: &mut Arc<TraceKeys>,
     ) -> Result<CheckedTrace, TraceError> {
-        let is_first_of_namespace = keys.count() == 0;
-        if !is_first_of_namespace {
+        let is_first_in_namespace = keys.count() == 0;
+        if !is_first_in_namespace {
             // Drop the first trace of the namespace from the cache. Otherwise the cache would still
             // share `keys`, and `make_mut` would have to copy them.
             self.entries.retain(|entry| !Arc::ptr_eq(&entry.keys, keys));
@@ -169,76 +169,81 @@ fn read_trace(
     } = request;
     let file = reader.file();
     let source = files(file).map_err(|reason| cannot_read(file, reason))?;
-    let mut rows = TraceRows::open(&source, reader).map_err(|problem| Problem {
-        message: format!("`{file}`: {}", problem.message),
-        help: problem.help,
+    let mut rows = TraceRows::open(&source, reader).map_err(|error| InputError {
+        message: format!("`{file}`: {}", error.message),
+        help: error.help,
     })?;
 
-    let mut tally = RowTally::default();
+    let mut collector = RowCollector::default();
     while let Some(row) = rows.read().map_err(|error| cannot_read(file, error))? {
         match row {
-            Ok(row) => tally.add_row(&row, *duration, keys),
-            Err(bad_row) => tally.add_bad_row(bad_row),
+            Ok(row) => collector.add_row(&row, *duration, keys),
+            Err(bad_row) => collector.add_bad_row(bad_row),
         }
     }
-    tally.flush_pending(keys);
+    collector.flush_pending(keys);
     source.record_sha256(rows.sha256());
 
-    check_rows(&rows, &tally, request)?;
+    check_rows(&rows, &collector, request)?;
 
     let coarse_seconds = if rows.has_decimals() {
         None
     } else {
-        spread_rounded_times(&mut tally.replayed, request)
+        spread_rounded_times(&mut collector.replayed, request)
     };
-    let kept_rows = finish_rows(tally.replayed, tally.counts.rows, rows.sha256(), request)?;
+    let kept_rows = finish_rows(
+        collector.replayed,
+        collector.counts.rows,
+        rows.sha256(),
+        request,
+    )?;
     let trace = Trace {
         file: file.to_owned(),
         // `CaseTraces::finish` sets `keys` once all traces are read.
         // `TrafficContext::resolve_trace` sets `location_shares` from the weights.
         keys: Arc::default(),
-        location_shares: Vec::new(),
-        counts: tally.counts,
+        location_fractions: Vec::new(),
+        counts: collector.counts,
         coarse_seconds,
         rows: kept_rows,
         ignored_columns: rows.unused_columns().to_vec(),
         source,
         reader: reader.clone(),
         start: rows.start().unwrap_or_default(),
-        first_bad: tally.bad_rows.first().map(|group| group.describe(file)),
+        first_row_error: collector.bad_rows.first().map(|group| group.describe(file)),
         read_error: Arc::default(),
     };
     Ok(CheckedTrace {
         trace,
-        names_locations: rows.has_locations(),
-        operations: tally.operations,
+        has_locations: rows.has_locations(),
+        operations: collector.operations,
     })
 }
 
-fn cannot_read(file: &str, reason: impl Display) -> Problem {
-    Problem::new(format!("cannot read `{file}`: {reason}"))
+fn cannot_read(file: &str, reason: impl Display) -> InputError {
+    InputError::new(format!("cannot read `{file}`: {reason}"))
 }
 
 /// The counts and rows that are collected while a trace is read.
 #[derive(Default)]
-struct RowTally {
+struct RowCollector {
     counts: TraceCounts,
     /// See [`CheckedTrace::operations`].
     operations: Vec<OperationCounts>,
     replayed: CompactRows,
     /// Replayed rows that are not counted yet. Their keys are looked up together, which is faster.
     pending: RowBlock,
-    /// The bad rows, grouped by their problem. Only the first [`MAX_LISTED_PROBLEMS`] problems get
+    /// The bad rows, grouped by their problem. Only the first [`MAX_LISTED_ERRORS`] problems get
     /// a group.
     bad_rows: Vec<BadRowGroup>,
 }
 
-impl RowTally {
+impl RowCollector {
     fn add_row(&mut self, row: &TraceRow, duration: Time, keys: &mut TraceKeys) {
         match row.at {
-            None => self.counts.before += 1,
+            None => self.counts.before_start += 1,
             Some(at) if at >= duration => {
-                self.counts.beyond += 1;
+                self.counts.after_end += 1;
                 self.counts.end = at;
             }
             Some(_) => {
@@ -263,7 +268,7 @@ impl RowTally {
             } = *row;
             let at = at.expect("rows before the start of a trial are never pending");
 
-            self.counts.count_replayed_row(at, location, key.0, row);
+            self.counts.record_replayed_row(at, location, key.0, row);
             self.replayed.push(ReplayedRow {
                 at,
                 location,
@@ -283,15 +288,15 @@ impl RowTally {
     }
 
     fn add_bad_row(&mut self, row: BadRow) {
-        self.counts.bad += 1;
+        self.counts.invalid += 1;
 
-        let same_problem = self
+        let matching_group = self
             .bad_rows
             .iter_mut()
             .find(|group| group.first.problem == row.problem);
-        if let Some(group) = same_problem {
+        if let Some(group) = matching_group {
             group.count += 1;
-        } else if self.bad_rows.len() < MAX_LISTED_PROBLEMS {
+        } else if self.bad_rows.len() < MAX_LISTED_ERRORS {
             self.bad_rows.push(BadRowGroup {
                 first: row,
                 count: 1,
@@ -321,11 +326,11 @@ impl BadRowGroup {
 /// Checks a trace that has been read to its end.
 fn check_rows(
     rows: &TraceRows,
-    tally: &RowTally,
+    collector: &RowCollector,
     request: &TraceRequest,
 ) -> Result<(), TraceError> {
     let file = request.reader.file();
-    let counts = &tally.counts;
+    let counts = &collector.counts;
 
     if let Some(line) = rows.first_unsorted() {
         let message =
@@ -335,28 +340,28 @@ fn check_rows(
         } else {
             format!("sort it, for example: sort -t, -k1,1 -n {file}")
         };
-        return Err(Problem::new(message).help(help).into());
+        return Err(InputError::new(message).help(help).into());
     }
 
-    if counts.bad > 0 {
-        if counts.rows + counts.before + counts.beyond == 0 {
-            let message = match counts.bad {
+    if counts.invalid > 0 {
+        if counts.rows + counts.before_start + counts.after_end == 0 {
+            let message = match counts.invalid {
                 1 => format!("the only row of `{file}` cannot be replayed"),
                 bad => format!("all {bad} rows of `{file}` cannot be replayed"),
             };
             return Err(TraceError {
                 message,
-                help: list_bad_rows(tally, file),
+                help: list_bad_rows(collector, file),
             });
         }
 
         if !request.skip_bad_rows {
-            let message = match counts.bad {
+            let message = match counts.invalid {
                 1 => format!("`{file}` has 1 row that cannot be replayed"),
                 bad => format!("`{file}` has {bad} rows that cannot be replayed"),
             };
             let advice = "fix them, or skip them with --skip-bad-rows (skip_bad_rows = true)";
-            let mut help = list_bad_rows(tally, file);
+            let mut help = list_bad_rows(collector, file);
             help.push(advice.to_owned());
             return Err(TraceError { message, help });
         }
@@ -365,22 +370,25 @@ fn check_rows(
     if counts.rows == 0 {
         let message = format!("`{file}` has no rows between the start and the end of a trial");
         let help = "check the duration and the trace's `start` and `unit`";
-        return Err(Problem::new(message).help(help).into());
+        return Err(InputError::new(message).help(help).into());
     }
     Ok(())
 }
 
 /// One line for each problem, and one for the rows with further problems.
-fn list_bad_rows(tally: &RowTally, file: &str) -> Vec<String> {
-    let mut lines: Vec<String> = tally
+fn list_bad_rows(collector: &RowCollector, file: &str) -> Vec<String> {
+    let mut lines: Vec<String> = collector
         .bad_rows
         .iter()
         .map(|group| group.describe(file))
         .collect();
 
-    let listed: u64 = tally.bad_rows.iter().map(|group| group.count).sum();
-    if tally.counts.bad > listed {
-        lines.push(format!("and {} more", tally.counts.bad - listed));
+    let listed_count: u64 = collector.bad_rows.iter().map(|group| group.count).sum();
+    if collector.counts.invalid > listed_count {
+        lines.push(format!(
+            "and {} more",
+            collector.counts.invalid - listed_count
+        ));
     }
     lines
 }
@@ -395,7 +403,7 @@ fn finish_rows(
     count: u64,
     sha256: [u8; 32],
     request: &TraceRequest,
-) -> Result<Option<Arc<CompactRows>>, Problem> {
+) -> Result<Option<Arc<CompactRows>>, InputError> {
     let resolution = request.reader.resolution().unwrap_or(Duration::ZERO);
     if resolution == Duration::ZERO {
         return Ok(replayed.finish(count, sha256));
@@ -407,7 +415,7 @@ fn finish_rows(
         let message = format!(
             "`resolution` supports at most {millions:.1} million rows before the end of the trial"
         );
-        return Err(Problem::new(message).help("set a shorter duration"));
+        return Err(InputError::new(message).help("set a shorter duration"));
     };
     Ok(Some(rows))
 }

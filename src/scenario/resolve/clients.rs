@@ -6,14 +6,14 @@ use std::iter::zip;
 use std::sync::Arc;
 
 use edgelag_base::limits::CLIENT_LOCATIONS;
-use edgelag_base::{LocationIx, Probability, Problem, Spanned, Time};
-use edgelag_model::case::{Flow, Namespace, Population, PopulationKeys, UserSessions};
+use edgelag_base::{InputError, LocationIx, Probability, Spanned, Time};
+use edgelag_model::case::{ClientGroup, ClientGroupKeys, Flow, Namespace, UserSessions};
 use edgelag_model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
 
 use crate::check::clients::check_client_timeouts;
 use crate::check::names::find_namespace;
 use crate::check::steps::check_steps;
-use crate::resolve::flows::{ClientDrafts, origin};
+use crate::resolve::flows::{UnresolvedClients, origin};
 use crate::resolve::locations::LocationTable;
 use crate::resolve::split::Split;
 use crate::resolve::traces::CaseTraces;
@@ -33,36 +33,37 @@ pub(super) fn resolve_clients<'f>(
     locations: &mut LocationTable,
     traces: &mut CaseTraces,
     errors: &mut Vec<Diagnostic>,
-) -> ClientDrafts<'f> {
-    let mut clients = ClientDrafts {
-        populations: Vec::new(),
+) -> UnresolvedClients<'f> {
+    let mut clients = UnresolvedClients {
+        client_groups: Vec::new(),
         specs: Vec::new(),
         flows: Vec::new(),
     };
 
     let mut location_count = 0;
     for (name, table) in &file.client {
-        let earlier_errors = errors.len();
+        let prior_error_count = errors.len();
         check_steps(table, file.end_time().since(Time::ZERO), errors);
         let spec = match table.steps {
             None => Cow::Borrowed(table),
-            Some(_) if errors.len() == earlier_errors => Cow::Owned(table.of_step(0)),
+            Some(_) if errors.len() == prior_error_count => Cow::Owned(table.for_step(0)),
             Some(_) => continue,
         };
 
-        let population = resolve_population(name, table, &spec, file, locations, traces, errors);
-        location_count += population.as_ref().map_or(0, |clients| clients.at.len());
+        let client_group =
+            resolve_client_group(name, table, &spec, file, locations, traces, errors);
+        location_count += client_group.as_ref().map_or(0, |clients| clients.at.len());
         if location_count > CLIENT_LOCATIONS {
             let message =
                 format!("the locations of all clients exceed the limit of {CLIENT_LOCATIONS}");
             errors.push(Diagnostic::unlabeled(message, name.span()));
             break;
         }
-        clients.populations.extend(population);
+        clients.client_groups.extend(client_group);
         clients.specs.push(spec);
     }
 
-    if clients.populations.len() == file.client.len() {
+    if clients.client_groups.len() == file.client.len() {
         clients.add_flows(file, locations, errors);
         clients.add_miss_writers(file, errors);
     }
@@ -77,17 +78,20 @@ pub(super) fn resolve_clients<'f>(
 ///
 /// `read_keys` and `write_keys` stay `None` here, because they depend on the resolved namespace.
 /// [`set_client_keys`] fills them in later.
-fn resolve_population(
+fn resolve_client_group(
     name: &Spanned<String>,
     spec: &ClientSpec,
-    first: &ClientSpec,
+    first_step: &ClientSpec,
     file: &ScenarioFile,
     locations: &mut LocationTable,
     traces: &mut CaseTraces,
     errors: &mut Vec<Diagnostic>,
-) -> Option<Population> {
-    let ClientLocations { at, shares } = ClientLocations::resolve(&spec.at, locations, errors);
-    let Some(namespace) = file.namespace_of(first) else {
+) -> Option<ClientGroup> {
+    let ClientLocations {
+        at,
+        fractions: shares,
+    } = ClientLocations::resolve(&spec.at, locations, errors);
+    let Some(namespace) = file.namespace_for(first_step) else {
         errors.push(Diagnostic::new_with_help(
             "missing key `namespace`",
             name.span(),
@@ -100,7 +104,7 @@ fn resolve_population(
     let split = Split::new(spec, at.len(), shares, errors);
     let context = TrafficContext {
         file,
-        spec: first,
+        spec: first_step,
         at: &at,
         split: &split,
         locations,
@@ -112,15 +116,15 @@ fn resolve_population(
 
     let sessions = match &spec.sessions {
         Some(sessions) => Some(resolve_sessions(sessions, &at, &split, errors)),
-        None => sessions_of_flows(spec, file),
+        None => implicit_flow_sessions(spec, file),
     };
     let sessions = sessions.map(|sessions| UserSessions {
         primary_after_write: spec.primary_after_write.value().copied(),
         ..sessions
     });
-    let token = sessions.as_ref().and(file.token_of(namespace));
+    let token = sessions.as_ref().and(file.session_token(namespace));
 
-    Some(Population {
+    Some(ClientGroup {
         name: name.get_ref().clone(),
         namespace,
         at,
@@ -133,7 +137,7 @@ fn resolve_population(
         expires: spec.expires.value().cloned(),
         step: None,
         miss_writers: None,
-        fills_misses_of: None,
+        fills_misses_for: None,
         access_delay: spec
             .access
             .as_ref()
@@ -149,12 +153,12 @@ fn resolve_population(
 
 /// Makes each flow the session of a new user, if its reads depend on what that user remembers.
 /// Other flows need no sessions, which would make them slower to simulate.
-fn sessions_of_flows(spec: &ClientSpec, file: &ScenarioFile) -> Option<UserSessions> {
+fn implicit_flow_sessions(spec: &ClientSpec, file: &ScenarioFile) -> Option<UserSessions> {
     spec.steps.as_ref()?;
 
-    let has_token = spec.operations_of_steps().iter().any(|operation| {
-        let namespace = file.namespace_named(operation.namespace.get_ref());
-        namespace.is_some_and(|namespace| file.token_of(namespace).is_some())
+    let has_token = spec.step_operations().iter().any(|operation| {
+        let namespace = file.find_namespace(operation.namespace.get_ref());
+        namespace.is_some_and(|namespace| file.session_token(namespace).is_some())
     });
     (has_token || spec.primary_after_write.is_some()).then_some(UserSessions {
         users: None,
@@ -171,8 +175,8 @@ fn resolve_sessions(
     split: &Split,
     errors: &mut Vec<Diagnostic>,
 ) -> UserSessions {
-    let counts = split_users(*spec.users.get_ref(), split).unwrap_or_else(|problem| {
-        errors.push(Diagnostic::from_problem(problem, spec.users.span()));
+    let counts = split_users(*spec.users.get_ref(), split).unwrap_or_else(|error| {
+        errors.push(Diagnostic::from_input_error(error, spec.users.span()));
         Vec::new()
     });
 
@@ -194,15 +198,15 @@ fn resolve_sessions(
 }
 
 /// The number of users whose home is at each location.
-fn split_users(users: u32, split: &Split) -> Result<Vec<u32>, Problem> {
+fn split_users(users: u32, split: &Split) -> Result<Vec<u32>, InputError> {
     let Some(counts) = split.nonzero_counts(users) else {
         let message = format!("`users` is {users}, but each location needs at least one user");
-        let least = split.min_nonzero_count();
-        return Err(Problem::new(message).help(format!("set users = {least} or more")));
+        let min_users = split.min_nonzero_count();
+        return Err(InputError::new(message).help(format!("set users = {min_users} or more")));
     };
     if counts.iter().any(|&count| count > MAX_USERS) {
         let message = format!("`users` is {users}; the limit is {MAX_USERS} at each location");
-        return Err(Problem::new(message));
+        return Err(InputError::new(message));
     }
     Ok(counts)
 }
@@ -214,7 +218,7 @@ fn split_users(users: u32, split: &Split) -> Result<Vec<u32>, Problem> {
 pub(super) fn set_client_keys(
     file: &ScenarioFile,
     namespaces: &[Namespace],
-    populations: &mut [Population],
+    client_groups: &mut [ClientGroup],
     errors: &mut Vec<Diagnostic>,
 ) {
     let by_name: BTreeMap<&str, &Namespace> = namespaces
@@ -222,7 +226,7 @@ pub(super) fn set_client_keys(
         .map(|namespace| (namespace.name.as_str(), namespace))
         .collect();
 
-    for (spec, clients) in file.client.values().zip(populations) {
+    for (spec, clients) in file.client.values().zip(client_groups) {
         let name = file.namespace_name(clients.namespace);
         let Some(namespace) = by_name.get(name) else {
             continue;
@@ -234,7 +238,7 @@ pub(super) fn set_client_keys(
             .filter(|rate| rate.interval().is_some())
             .peekable();
         if schedules.peek().is_some() {
-            let uniform = Arc::new(PopulationKeys::uniform(namespace_popularity.count()));
+            let uniform = Arc::new(ClientGroupKeys::uniform(namespace_popularity.count()));
             for schedule in schedules {
                 match schedule.kind {
                     OpKind::Read => clients.read_keys = Some(Arc::clone(&uniform)),
@@ -247,7 +251,7 @@ pub(super) fn set_client_keys(
         if let Some(keys) = &spec.keys {
             match resolve_keys(*keys.get_ref(), "keys", namespace_popularity, spec, clients) {
                 Ok(resolved) => clients.read_keys = Some(Arc::new(resolved)),
-                Err(problem) => errors.push(Diagnostic::from_problem(problem, keys.span())),
+                Err(error) => errors.push(Diagnostic::from_input_error(error, keys.span())),
             }
         }
 
@@ -267,31 +271,31 @@ pub(super) fn set_client_keys(
             clients,
         ) {
             Ok(resolved) => clients.write_keys = Some(Arc::new(resolved)),
-            Err(problem) => errors.push(Diagnostic::from_problem(problem, keys.span())),
+            Err(error) => errors.push(Diagnostic::from_input_error(error, keys.span())),
         }
     }
 }
 
 /// If some clients give the keys of a namespace homes, lets the popularity of all others apply
 /// within each home, too. Otherwise all their hot keys would be at home in the first location.
-pub(super) fn share_homes(
+pub(super) fn propagate_homes(
     file: &ScenarioFile,
     namespaces: &[Namespace],
-    populations: &mut [Population],
+    client_groups: &mut [ClientGroup],
     errors: &mut Vec<Diagnostic>,
 ) {
     let mut homes = BTreeMap::new();
-    for clients in &*populations {
-        let mut choices = clients.read_keys.iter().chain(&clients.write_keys);
-        if let Some(home) = choices.find_map(|keys| keys.home.as_ref()) {
+    for clients in &*client_groups {
+        let mut distributions = clients.read_keys.iter().chain(&clients.write_keys);
+        if let Some(home) = distributions.find_map(|keys| keys.home.as_ref()) {
             homes
                 .entry(origin(file, clients.namespace))
                 .or_insert_with(|| home.clone());
         }
     }
 
-    for (name, clients) in file.client.keys().zip(populations) {
-        let usual = namespaces[clients.namespace].catalog.popularity();
+    for (name, clients) in file.client.keys().zip(client_groups) {
+        let default_popularity = namespaces[clients.namespace].catalog.popularity();
         let home = match homes.get(&origin(file, clients.namespace)) {
             Some(home) if clients.trace.is_none() => home,
             _ => continue,
@@ -299,9 +303,11 @@ pub(super) fn share_homes(
 
         for keys in [&mut clients.read_keys, &mut clients.write_keys] {
             let popularity = match keys {
-                Some(own) if own.home.is_some() || own.order.is_some() => continue,
-                Some(own) => own.popularity.clone(),
-                None => usual.clone(),
+                Some(group_keys) if group_keys.home.is_some() || group_keys.order.is_some() => {
+                    continue;
+                }
+                Some(group_keys) => group_keys.popularity.clone(),
+                None => default_popularity.clone(),
             };
             if popularity.spec() == PopularitySpec::Uniform {
                 continue;
@@ -309,27 +315,27 @@ pub(super) fn share_homes(
 
             match home.for_visitors(popularity.spec()) {
                 Ok(home) => {
-                    *keys = Some(Arc::new(PopulationKeys {
+                    *keys = Some(Arc::new(ClientGroupKeys {
                         popularity,
                         order: None,
                         home: Some(home),
                     }));
                 }
-                Err(problem) => errors.push(Diagnostic::from_problem(problem, name.span())),
+                Err(error) => errors.push(Diagnostic::from_input_error(error, name.span())),
             }
         }
     }
 }
 
 /// Lets the later steps of a flow choose keys as its first step does, whose item they use.
-pub(super) fn set_keys_of_steps(
+pub(super) fn set_step_keys(
     flow: &Flow,
     namespaces: &[Namespace],
-    populations: &mut [Population],
+    client_groups: &mut [ClientGroup],
 ) {
     let first = &flow.steps[0];
-    let clients = &populations[first.population];
-    let own_keys = if first.kind == OpKind::Read {
+    let clients = &client_groups[first.client_group];
+    let first_step_keys = if first.kind == OpKind::Read {
         clients.read_keys.clone()
     } else {
         clients.write_keys.clone()
@@ -337,23 +343,23 @@ pub(super) fn set_keys_of_steps(
 
     let popularity = namespaces[first.namespace].catalog.popularity();
     for step in flow.steps[1..].iter().filter(|step| step.item_draw == 0) {
-        let usual = namespaces[step.namespace].catalog.popularity();
+        let default_popularity = namespaces[step.namespace].catalog.popularity();
         // With another number of keys for each item, the namespace gives the better estimate.
-        if usual.count() != popularity.count() {
+        if default_popularity.count() != popularity.count() {
             continue;
         }
 
-        let mut keys = own_keys.clone();
-        if keys.is_none() && usual.spec() != popularity.spec() {
-            keys = Some(Arc::new(PopulationKeys {
+        let mut keys = first_step_keys.clone();
+        if keys.is_none() && default_popularity.spec() != popularity.spec() {
+            keys = Some(Arc::new(ClientGroupKeys {
                 popularity: popularity.clone(),
                 order: None,
                 home: None,
             }));
         }
-        let population = &mut populations[step.population];
-        population.write_keys.clone_from(&keys);
-        population.read_keys = keys;
+        let client_group = &mut client_groups[step.client_group];
+        client_group.write_keys.clone_from(&keys);
+        client_group.read_keys = keys;
     }
 }
 
@@ -365,21 +371,23 @@ fn resolve_keys(
     stream_name: &'static str,
     inherited: &Popularity,
     spec: &ClientSpec,
-    clients: &Population,
-) -> Result<PopulationKeys, Problem> {
+    clients: &ClientGroup,
+) -> Result<ClientGroupKeys, InputError> {
     if spec.trace.is_some() {
         let message = "`keys` and `trace` cannot be combined: the rows of a trace name their keys";
-        return Err(Problem::new(message).help("remove the keys"));
+        return Err(InputError::new(message).help("remove the keys"));
     }
 
     let popularity = keys.popularity.unwrap_or_else(|| inherited.spec());
     if keys.shuffled && matches!(popularity, PopularitySpec::Uniform) {
         let message = "`shuffled` has no effect: all keys are equally popular";
-        return Err(Problem::new(message).help("set a popularity, such as popularity.zipf = 0.99"));
+        return Err(
+            InputError::new(message).help("set a popularity, such as popularity.zipf = 0.99")
+        );
     }
     if keys.shuffled && keys.at_home.is_some() {
         let message = "`shuffled` and `at_home` cannot be combined: keys keep their home location";
-        return Err(Problem::new(message).help("remove `shuffled`"));
+        return Err(InputError::new(message).help("remove `shuffled`"));
     }
 
     let mut home = None;
@@ -390,11 +398,11 @@ fn resolve_keys(
             inherited.count(),
             regular_rates(clients),
         )
-        .map_err(|problem| problem.help("use more keys or fewer locations"))?;
+        .map_err(|error| error.help("use more keys or fewer locations"))?;
         home = Some(home_keys);
     }
 
-    Ok(PopulationKeys {
+    Ok(ClientGroupKeys {
         popularity: popularity.for_key_count(inherited.count())?,
         order: keys.shuffled.then_some(stream_name),
         home,
@@ -402,7 +410,7 @@ fn resolve_keys(
 }
 
 /// The operations per second at each location, without flash crowds and peaks.
-pub(super) fn regular_rates(clients: &Population) -> Vec<(LocationIx, f64)> {
+pub(super) fn regular_rates(clients: &ClientGroup) -> Vec<(LocationIx, f64)> {
     clients
         .streams
         .iter()

@@ -3,9 +3,9 @@
 use indexmap::IndexSet;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Duration, LocationIx, NamespaceIx, Problem, Rate, Spanned, Time};
+use edgelag_base::{Duration, InputError, LocationIx, NamespaceIx, Rate, Spanned, Time};
 use edgelag_model::faults::{
-    ClientsOfSite, Disk, Fault, FaultEffect, FaultKind, LinkEnds, LinkImpairment, Schedule,
+    DiskState, Fault, FaultEffect, FaultKind, FaultSchedule, LinkEnds, LinkImpairment, SiteClients,
 };
 
 use crate::check::names::{check_table_names, find_namespace};
@@ -35,18 +35,18 @@ const MAX_DRIFT_PPM: f64 = 1e6;
 /// [`into_faults`](Self::into_faults) expands the drafts: it turns a fault with `each` into one
 /// fault for each location, and each end of a link into one flag for each location. The expanded
 /// faults can be large, so they are built only if the case has no errors.
-pub(super) struct FaultDrafts {
-    drafts: Vec<FaultDraft>,
+pub(super) struct UnresolvedFaults {
+    pending: Vec<PendingFault>,
     /// The locations that `any_of` names. The draft of its fault has only the first one.
     pub(super) any_of: Vec<LocationIx>,
 }
 
 /// One `[fault.NAME]` table, with its names resolved.
-struct FaultDraft {
+struct PendingFault {
     name: String,
     kind: FaultKind,
-    effect: DraftEffect,
-    schedule: Schedule,
+    effect: PendingEffect,
+    schedule: FaultSchedule,
     /// Whether each location fails independently.
     each: bool,
     detection_time: Duration,
@@ -54,10 +54,10 @@ struct FaultDraft {
 
 /// What a fault does, before the ends of links are expanded.
 #[derive(Clone)]
-enum DraftEffect {
+enum PendingEffect {
     Link {
-        from: DraftLinkEnd,
-        to: DraftLinkEnd,
+        from: LinkEndpoint,
+        to: LinkEndpoint,
         one_way: bool,
         impairment: LinkImpairment,
     },
@@ -69,13 +69,13 @@ enum DraftEffect {
 
 /// One end of a link that a fault affects.
 #[derive(Clone)]
-enum DraftLinkEnd {
+enum LinkEndpoint {
     /// The scenario omits this end, so it includes all locations.
     Anywhere,
     At(Vec<LocationIx>),
 }
 
-impl FaultDrafts {
+impl UnresolvedFaults {
     /// Resolves all `[fault.NAME]` tables. A fault can only affect locations that are already in
     /// `locations`, so the table must contain all locations of the case. `replicas` lists those of
     /// each namespace's replicas.
@@ -84,16 +84,16 @@ impl FaultDrafts {
         replicas: &[&[LocationIx]],
         locations: &mut LocationTable,
         errors: &mut Vec<Diagnostic>,
-    ) -> FaultDrafts {
+    ) -> UnresolvedFaults {
         check_table_names(file.fault.keys(), errors);
         let used_count = locations.count();
 
-        let mut drafts = Vec::new();
+        let mut pending = Vec::new();
         let mut any_of = Vec::new();
         for (name, spec) in &file.fault {
-            let what = spec.what.get_ref();
-            if let Err(problem) = check_parameters(what) {
-                errors.push(Diagnostic::from_problem(problem, spec.what.span()));
+            let kind_spec = spec.what.get_ref();
+            if let Err(error) = check_parameters(kind_spec) {
+                errors.push(Diagnostic::from_input_error(error, spec.what.span()));
             }
             let mut resolver = EffectResolver {
                 file,
@@ -102,8 +102,8 @@ impl FaultDrafts {
                 used_count,
                 errors,
             };
-            let mut effect = resolver.resolve_effect(what);
-            if let Some(names) = what.any_of() {
+            let mut effect = resolver.resolve_effect(kind_spec);
+            if let Some(names) = kind_spec.any_of() {
                 if !any_of.is_empty() {
                     let message = "only one fault can have `any_of`";
                     errors.push(Diagnostic::new_with_help(message, names.span(), "use `at`"));
@@ -119,9 +119,9 @@ impl FaultDrafts {
             check_failover_time(spec, errors);
 
             if let Ok(schedule) = schedule {
-                drafts.push(FaultDraft {
+                pending.push(PendingFault {
                     name: name.get_ref().clone(),
-                    kind: what.kind(),
+                    kind: kind_spec.kind(),
                     effect,
                     schedule,
                     each: spec.each.value() == Some(&true),
@@ -129,17 +129,19 @@ impl FaultDrafts {
                 });
             }
         }
-        FaultDrafts { drafts, any_of }
+        UnresolvedFaults { pending, any_of }
     }
 
     /// The faults that may affect a namespace. Those of other namespaces' replicas cannot.
-    fn affecting(&self, namespace: NamespaceIx) -> impl Iterator<Item = &FaultDraft> {
-        self.drafts.iter().filter(move |draft| match &draft.effect {
-            DraftEffect::Resolved(FaultEffect::Replicas { namespaces, .. }) => {
-                namespaces.contains(&namespace)
-            }
-            _ => true,
-        })
+    fn affecting(&self, namespace: NamespaceIx) -> impl Iterator<Item = &PendingFault> {
+        self.pending
+            .iter()
+            .filter(move |fault| match &fault.effect {
+                PendingEffect::Resolved(FaultEffect::Replicas { namespaces, .. }) => {
+                    namespaces.contains(&namespace)
+                }
+                _ => true,
+            })
     }
 
     pub(super) fn may_affect(&self, namespace: NamespaceIx) -> bool {
@@ -147,35 +149,35 @@ impl FaultDrafts {
     }
 
     /// Whether any of the faults can leave operations on a namespace unanswered.
-    pub(super) fn can_withhold_answers(&self, namespace: NamespaceIx) -> bool {
-        self.affecting(namespace).any(|draft| match &draft.effect {
-            DraftEffect::Link { impairment, .. } => {
+    pub(super) fn can_withhold_responses(&self, namespace: NamespaceIx) -> bool {
+        self.affecting(namespace).any(|fault| match &fault.effect {
+            PendingEffect::Link { impairment, .. } => {
                 !matches!(impairment, LinkImpairment::Slow { .. })
             }
-            DraftEffect::Partition(_) => true,
-            DraftEffect::Resolved(effect) => effect.can_withhold_answers(),
+            PendingEffect::Partition(_) => true,
+            PendingEffect::Resolved(effect) => effect.can_drop_responses(),
         })
     }
 
     /// Expands the drafts into the faults of a case that has `location_count` locations.
     pub(super) fn into_faults(self, location_count: usize) -> Vec<Fault> {
         let mut faults = Vec::new();
-        for draft in &self.drafts {
-            if draft.each {
-                for &location in draft.effect.independent_locations() {
-                    let effect = draft.effect.only_at(location).expand(location_count);
-                    faults.push(draft.to_fault(effect, Some(location)));
+        for fault in &self.pending {
+            if fault.each {
+                for &location in fault.effect.independent_locations() {
+                    let effect = fault.effect.only_at(location).expand(location_count);
+                    faults.push(fault.to_fault(effect, Some(location)));
                 }
             } else {
-                let effect = draft.effect.clone().expand(location_count);
-                faults.push(draft.to_fault(effect, None));
+                let effect = fault.effect.clone().expand(location_count);
+                faults.push(fault.to_fault(effect, None));
             }
         }
         faults
     }
 }
 
-impl FaultDraft {
+impl PendingFault {
     fn to_fault(&self, effect: FaultEffect, location: Option<LocationIx>) -> Fault {
         Fault {
             name: self.name.clone(),
@@ -188,13 +190,13 @@ impl FaultDraft {
     }
 }
 
-impl DraftEffect {
+impl PendingEffect {
     /// The locations that fail independently if the fault has `each`. The list is empty for kinds
     /// of faults that do not support `each`.
     fn independent_locations(&self) -> &[LocationIx] {
         match self {
-            DraftEffect::Partition(at)
-            | DraftEffect::Resolved(
+            PendingEffect::Partition(at)
+            | PendingEffect::Resolved(
                 FaultEffect::Site { at, .. }
                 | FaultEffect::Replicas { at, .. }
                 | FaultEffect::Slow { at, .. }
@@ -205,10 +207,10 @@ impl DraftEffect {
     }
 
     /// The same effect, restricted to one of its independent locations.
-    fn only_at(&self, location: LocationIx) -> DraftEffect {
+    fn only_at(&self, location: LocationIx) -> PendingEffect {
         let mut effect = self.clone();
-        if let DraftEffect::Partition(at)
-        | DraftEffect::Resolved(
+        if let PendingEffect::Partition(at)
+        | PendingEffect::Resolved(
             FaultEffect::Site { at, .. }
             | FaultEffect::Replicas { at, .. }
             | FaultEffect::Slow { at, .. }
@@ -222,21 +224,21 @@ impl DraftEffect {
 
     fn expand(self, location_count: usize) -> FaultEffect {
         match self {
-            DraftEffect::Link {
+            PendingEffect::Link {
                 from,
                 to,
                 one_way,
                 impairment,
             } => {
-                let from = from.membership_flags(location_count);
-                let to = to.membership_flags(location_count);
+                let from = from.to_mask(location_count);
+                let to = to.to_mask(location_count);
                 FaultEffect::Link {
                     ends: LinkEnds { from, to, one_way },
                     impairment,
                 }
             }
-            DraftEffect::Partition(at) => {
-                let inside = DraftLinkEnd::At(at).membership_flags(location_count);
+            PendingEffect::Partition(at) => {
+                let inside = LinkEndpoint::At(at).to_mask(location_count);
                 let outside = inside.iter().map(|is_inside| !is_inside).collect();
                 FaultEffect::Link {
                     ends: LinkEnds {
@@ -247,15 +249,15 @@ impl DraftEffect {
                     impairment: LinkImpairment::Down,
                 }
             }
-            DraftEffect::Resolved(effect) => effect,
+            PendingEffect::Resolved(effect) => effect,
         }
     }
 }
 
-impl DraftLinkEnd {
+impl LinkEndpoint {
     /// For each location of the case, whether it belongs to this end.
-    fn membership_flags(&self, location_count: usize) -> Vec<bool> {
-        let DraftLinkEnd::At(members) = self else {
+    fn to_mask(&self, location_count: usize) -> Vec<bool> {
+        let LinkEndpoint::At(members) = self else {
             return vec![true; location_count];
         };
 
@@ -279,15 +281,15 @@ struct EffectResolver<'a, 'spec> {
 }
 
 impl EffectResolver<'_, '_> {
-    fn resolve_effect(&mut self, what: &FaultKindSpec) -> DraftEffect {
-        match what {
-            FaultKindSpec::LinkDown(link) => DraftEffect::Link {
+    fn resolve_effect(&mut self, kind_spec: &FaultKindSpec) -> PendingEffect {
+        match kind_spec {
+            FaultKindSpec::LinkDown(link) => PendingEffect::Link {
                 from: self.resolve_link_end(link.from.as_ref()),
                 to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
                 impairment: LinkImpairment::Down,
             },
-            FaultKindSpec::LinkSlow(link) => DraftEffect::Link {
+            FaultKindSpec::LinkSlow(link) => PendingEffect::Link {
                 from: self.resolve_link_end(link.from.as_ref()),
                 to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
@@ -296,16 +298,16 @@ impl EffectResolver<'_, '_> {
                     factor: link.factor.unwrap_or(1.0),
                 },
             },
-            FaultKindSpec::LinkLossy(link) => DraftEffect::Link {
+            FaultKindSpec::LinkLossy(link) => PendingEffect::Link {
                 from: self.resolve_link_end(link.from.as_ref()),
                 to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
                 impairment: LinkImpairment::Lossy(link.share),
             },
             FaultKindSpec::Partition(cut) => {
-                DraftEffect::Partition(self.resolve_locations(&cut.at))
+                PendingEffect::Partition(self.resolve_locations(&cut.at))
             }
-            FaultKindSpec::SiteDown(site) => DraftEffect::Resolved(FaultEffect::Site {
+            FaultKindSpec::SiteDown(site) => PendingEffect::Resolved(FaultEffect::Site {
                 at: (site.at.iter().chain(&site.any_of))
                     .flat_map(|names| self.resolve_locations(names))
                     .collect(),
@@ -313,23 +315,27 @@ impl EffectResolver<'_, '_> {
                 clients: site.clients,
                 caches_only: site.caches_only,
             }),
-            FaultKindSpec::SiteSlow(site) => DraftEffect::Resolved(FaultEffect::Slow {
+            FaultKindSpec::SiteSlow(site) => PendingEffect::Resolved(FaultEffect::Slow {
                 at: self.resolve_locations(&site.at),
                 added: site.added.unwrap_or(Duration::ZERO),
                 factor: site.factor.unwrap_or(1.0),
             }),
-            FaultKindSpec::Clock(clock) => DraftEffect::Resolved(FaultEffect::Clock {
+            FaultKindSpec::Clock(clock) => PendingEffect::Resolved(FaultEffect::Clock {
                 at: self.resolve_locations(&clock.at),
                 ahead: nanos_or_zero(clock.ahead) - nanos_or_zero(clock.behind),
                 drift: clock.drift_ppm.unwrap_or(0.0) * 1e-6,
             }),
-            FaultKindSpec::ReplicaDown(down) => DraftEffect::Resolved(self.resolve_replicas(down)),
-            FaultKindSpec::StoreErrors(errors) => DraftEffect::Resolved(FaultEffect::StoreErrors {
-                namespaces: self.resolve_namespaces(&errors.namespaces),
-                share: errors.share,
-            }),
+            FaultKindSpec::ReplicaDown(down) => {
+                PendingEffect::Resolved(self.resolve_replicas(down))
+            }
+            FaultKindSpec::StoreErrors(errors) => {
+                PendingEffect::Resolved(FaultEffect::StoreErrors {
+                    namespaces: self.resolve_namespaces(&errors.namespaces),
+                    error_rate: errors.share,
+                })
+            }
             FaultKindSpec::ChangesPaused(paused) => {
-                DraftEffect::Resolved(FaultEffect::ChangeStreams {
+                PendingEffect::Resolved(FaultEffect::ChangeStreams {
                     namespaces: self.resolve_namespaces(&paused.namespaces),
                 })
             }
@@ -341,8 +347,8 @@ impl EffectResolver<'_, '_> {
     /// It is an error only if none of them is used. A scenario can compare systems that run in
     /// different locations, and one fault may name the locations of all these systems.
     fn resolve_locations(&mut self, names: &Spanned<LocationNames>) -> Vec<LocationIx> {
-        let named = self.locations.resolve(names, self.errors);
-        let (used, unused): (Vec<LocationIx>, Vec<LocationIx>) = named
+        let targets = self.locations.resolve(names, self.errors);
+        let (used, unused): (Vec<LocationIx>, Vec<LocationIx>) = targets
             .into_iter()
             .partition(|location| location.index() < self.used_count);
 
@@ -364,9 +370,9 @@ impl EffectResolver<'_, '_> {
 
     /// Selects the replicas that are at one of the locations, and belong to one of the namespaces.
     fn resolve_replicas(&mut self, spec: &ReplicaDownSpec) -> FaultEffect {
-        let earlier_errors = self.errors.len();
+        let prior_error_count = self.errors.len();
         let names = spec.at.as_ref().or(spec.any_of.as_ref());
-        let named = names.map(|names| self.resolve_locations(names));
+        let targets = names.map(|names| self.resolve_locations(names));
         let candidates = match &spec.namespaces {
             Some(names) => self.resolve_namespaces(names),
             None => self.file.namespace_indices().collect(),
@@ -376,7 +382,10 @@ impl EffectResolver<'_, '_> {
         let mut at = IndexSet::new();
         for &namespace in &candidates {
             for replica in self.replicas[namespace.index()] {
-                if named.as_ref().is_none_or(|named| named.contains(replica)) {
+                if targets
+                    .as_ref()
+                    .is_none_or(|targets| targets.contains(replica))
+                {
                     namespaces.insert(namespace);
                     at.insert(*replica);
                 }
@@ -386,7 +395,7 @@ impl EffectResolver<'_, '_> {
         if let Some(names) = names
             && at.is_empty()
             && !candidates.is_empty()
-            && self.errors.len() == earlier_errors
+            && self.errors.len() == prior_error_count
         {
             self.errors.push(Diagnostic::new_with_help(
                 "the fault has no effect: there are no replicas at these locations",
@@ -401,10 +410,10 @@ impl EffectResolver<'_, '_> {
         }
     }
 
-    fn resolve_link_end(&mut self, names: Option<&Spanned<LocationNames>>) -> DraftLinkEnd {
+    fn resolve_link_end(&mut self, names: Option<&Spanned<LocationNames>>) -> LinkEndpoint {
         match names {
-            Some(names) => DraftLinkEnd::At(self.resolve_locations(names)),
-            None => DraftLinkEnd::Anywhere,
+            Some(names) => LinkEndpoint::At(self.resolve_locations(names)),
+            None => LinkEndpoint::Anywhere,
         }
     }
 
@@ -417,13 +426,13 @@ impl EffectResolver<'_, '_> {
     }
 }
 
-fn nanos_or_zero(span: Option<Duration>) -> f64 {
-    span.unwrap_or(Duration::ZERO).as_nanos() as f64
+fn nanos_or_zero(duration: Option<Duration>) -> f64 {
+    duration.unwrap_or(Duration::ZERO).as_nanos() as f64
 }
 
 /// Checks the parameters of a kind of fault, apart from the names in them.
-fn check_parameters(what: &FaultKindSpec) -> Result<(), Problem> {
-    match what {
+fn check_parameters(kind_spec: &FaultKindSpec) -> Result<(), InputError> {
+    match kind_spec {
         FaultKindSpec::LinkSlow(link) => check_slowdown("link", link.added, link.factor),
         FaultKindSpec::SiteSlow(site) => check_slowdown("site", site.added, site.factor),
         FaultKindSpec::Clock(clock) => check_clock(clock),
@@ -436,16 +445,16 @@ fn check_parameters(what: &FaultKindSpec) -> Result<(), Problem> {
             at: Some(_),
             any_of: Some(_),
             ..
-        }) => Err(Problem::new("`at` and `any_of` cannot be combined")
+        }) => Err(InputError::new("`at` and `any_of` cannot be combined")
             .help("use `at` for locations that fail together, or `any_of` for one at a time")),
         FaultKindSpec::SiteDown(SiteDownSpec {
             at: None,
             any_of: None,
             ..
-        }) => Err(Problem::new("`site-down` needs `at` or `any_of`").help("set at = \"FRA\"")),
-        FaultKindSpec::SiteDown(site) if site.caches_only && site.disk == Disk::Lost => {
+        }) => Err(InputError::new("`site-down` needs `at` or `any_of`").help("set at = \"FRA\"")),
+        FaultKindSpec::SiteDown(site) if site.caches_only && site.disk == DiskState::Lost => {
             let message = "`disk` has no effect with `caches_only`: replicas keep their data";
-            Err(Problem::new(message).help("remove `disk`"))
+            Err(InputError::new(message).help("remove `disk`"))
         }
         FaultKindSpec::ReplicaDown(ReplicaDownSpec {
             namespaces: Some(namespaces),
@@ -455,7 +464,7 @@ fn check_parameters(what: &FaultKindSpec) -> Result<(), Problem> {
         | FaultKindSpec::ChangesPaused(PausedChangesSpec { namespaces })
             if namespaces.is_empty() =>
         {
-            Err(Problem::new("`namespaces` is empty").help("list at least one namespace"))
+            Err(InputError::new("`namespaces` is empty").help("list at least one namespace"))
         }
         _ => Ok(()),
     }
@@ -469,37 +478,37 @@ fn check_slowdown(
     target: &str,
     added: Option<Duration>,
     factor: Option<f64>,
-) -> Result<(), Problem> {
+) -> Result<(), InputError> {
     if added.is_none() && factor.is_none() {
         let message = format!("a slow {target} needs `added` or `factor`");
-        return Err(Problem::new(message).help("set added = \"100ms\", or factor = 2"));
+        return Err(InputError::new(message).help("set added = \"100ms\", or factor = 2"));
     }
     if let Some(factor) = factor
         && !(1.0..=MAX_SLOWDOWN_FACTOR).contains(&factor)
     {
         let message = format!("`factor` is {factor}; it must be from 1 to {MAX_SLOWDOWN_FACTOR}");
-        return Err(Problem::new(message));
+        return Err(InputError::new(message));
     }
     Ok(())
 }
 
-fn check_clock(clock: &ClockFaultSpec) -> Result<(), Problem> {
+fn check_clock(clock: &ClockFaultSpec) -> Result<(), InputError> {
     if clock.ahead.is_none() && clock.behind.is_none() && clock.drift_ppm.is_none() {
         let message = "a clock fault needs `ahead`, `behind` or `drift_ppm`";
-        return Err(Problem::new(message).help("set ahead = \"100ms\", for example"));
+        return Err(InputError::new(message).help("set ahead = \"100ms\", for example"));
     }
     if let Some(ppm) = clock.drift_ppm
         && !(-MAX_DRIFT_PPM..=MAX_DRIFT_PPM).contains(&ppm)
     {
         let message =
             format!("`drift_ppm` is {ppm}; it must be from -{MAX_DRIFT_PPM} to {MAX_DRIFT_PPM}");
-        return Err(Problem::new(message));
+        return Err(InputError::new(message));
     }
     Ok(())
 }
 
 /// Resolves when a fault occurs: always, at a fixed time, or at random times.
-fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, Diagnostic> {
+fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedule, Diagnostic> {
     if let Some(lasting) = &spec.lasting
         && lasting.get_ref().as_constant() == Some(Duration::ZERO)
     {
@@ -518,7 +527,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
     let span = match (&spec.start, &spec.lasting) {
         (Some(start), _) => start.span(),
         (None, Some(lasting)) => lasting.span(),
-        (None, None) => return Ok(Schedule::Always),
+        (None, None) => return Ok(FaultSchedule::Always),
     };
     let length = match &spec.lasting {
         Some(lasting) => lasting.get_ref().as_constant().ok_or_else(|| {
@@ -532,9 +541,9 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
     };
 
     let start = resolve_start(spec.start.value().copied(), length, file)
-        .map_err(|problem| Diagnostic::from_problem(problem, span))?;
+        .map_err(|error| Diagnostic::from_input_error(error, span))?;
     let from = Time::ZERO + start;
-    Ok(Schedule::At {
+    Ok(FaultSchedule::At {
         from,
         until: if length == Duration::MAX {
             Time::NEVER
@@ -548,7 +557,7 @@ fn resolve_random_schedule(
     rate: &Spanned<Rate>,
     spec: &FaultSpec,
     duration: Time,
-) -> Result<Schedule, Diagnostic> {
+) -> Result<FaultSchedule, Diagnostic> {
     if let Some(start) = &spec.start {
         return Err(Diagnostic::new_with_help(
             "`start` and `rate` cannot be combined",
@@ -565,7 +574,7 @@ fn resolve_random_schedule(
     };
 
     check_rate(rate, duration)?;
-    Ok(Schedule::Drawn {
+    Ok(FaultSchedule::Random {
         rate: *rate.get_ref(),
         duration: lasting.clone(),
     })
@@ -602,23 +611,23 @@ fn check_missing_times(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     if !spec.is_steady_state() {
         return;
     }
-    let what = spec.what.get_ref();
+    let kind_spec = spec.what.get_ref();
     let mut reject = |message: &str, span: SourceRange| {
         let help = "set `start` or `for`, or remove it";
         errors.push(Diagnostic::new_with_help(message, span, help));
     };
 
     if let Some(detection_time) = &spec.detection_time
-        && what.causes_failover()
+        && kind_spec.causes_failover()
     {
         let message =
             "`detection_time` has no effect: a fault without timing was detected long ago";
         reject(message, detection_time.span());
     }
-    match what {
+    match kind_spec {
         FaultKindSpec::SiteDown(SiteDownSpec { disk, .. })
         | FaultKindSpec::ReplicaDown(ReplicaDownSpec { disk, .. })
-            if *disk == Disk::Lost =>
+            if *disk == DiskState::Lost =>
         {
             let message = "`disk` has no effect: without timing, the replicas never return";
             reject(message, spec.what.span());
@@ -633,11 +642,11 @@ fn check_missing_times(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
 
 /// Reports options that would have no effect.
 fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
-    let what = spec.what.get_ref();
-    let kind = what.name();
+    let kind_spec = spec.what.get_ref();
+    let kind = kind_spec.name();
 
     if let Some(detection_time) = &spec.detection_time
-        && !what.causes_failover()
+        && !kind_spec.causes_failover()
     {
         let message = format!(
             "`detection_time` has no effect: nothing switches to another location after a `{kind}`"
@@ -659,7 +668,7 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
                 "set `rate`, or remove `each`",
             ));
         }
-        if !what.supports_each() {
+        if !kind_spec.supports_each() {
             let message = format!("`each` has no effect: a `{kind}` has no list of locations");
             errors.push(Diagnostic::new_with_help(message, each.span(), "remove it"));
         }
@@ -670,7 +679,7 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
 /// then never switch to another location.
 fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     let FaultKindSpec::SiteDown(SiteDownSpec {
-        clients: ClientsOfSite::NextNearest,
+        clients: SiteClients::NextNearest,
         ..
     }) = spec.what.get_ref()
     else {

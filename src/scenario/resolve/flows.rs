@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexSet;
 
-use edgelag_base::{Duration, FlowIx, LocationIx, NamespaceIx, PopulationIx, Spanned};
+use edgelag_base::{ClientGroupIx, Duration, FlowIx, LocationIx, NamespaceIx, Spanned};
 use edgelag_model::case::{
-    Flow, FlowStep, ItemKey, Namespace, Population, Requirement, StepRef, Stream,
+    ClientGroup, Flow, FlowStep, ItemKey, Namespace, Requirement, StepRef, TrafficStream,
 };
 use edgelag_model::workload::{Mix, OpKind};
 
@@ -21,15 +21,15 @@ use crate::spec::steps::{Requires, StepSpec};
 use crate::text::Diagnostic;
 
 /// The clients of a case while their flows are resolved.
-pub(super) struct ClientDrafts<'f> {
+pub(super) struct UnresolvedClients<'f> {
     /// First one for each `[client.NAME]` table, then those of the later steps of flows.
-    pub(super) populations: Vec<Population>,
+    pub(super) client_groups: Vec<ClientGroup>,
     /// The table of each of these populations, with the options that apply to its step.
     pub(super) specs: Vec<Cow<'f, ClientSpec>>,
     pub(super) flows: Vec<Flow>,
 }
 
-impl ClientDrafts<'_> {
+impl UnresolvedClients<'_> {
     /// Adds the flows of all clients. Each `[client.NAME]` table must have its population.
     pub(super) fn add_flows(
         &mut self,
@@ -43,20 +43,20 @@ impl ClientDrafts<'_> {
             locations,
             errors,
         };
-        let mut drafts = Vec::new();
+        let mut pending_flows = Vec::new();
         for (position, spec) in file.client.values().enumerate() {
-            let population = PopulationIx::from_position(position);
-            let flow = resolver.resolve(spec, population, &self.populations[population]);
-            drafts.extend(flow.map(|flow| (spec, flow)));
+            let client_group = ClientGroupIx::from_position(position);
+            let flow = resolver.resolve(spec, client_group, &self.client_groups[client_group]);
+            pending_flows.extend(flow.map(|flow| (spec, flow)));
         }
 
         // What a read requires depends on the keys that other flows change together.
-        let changes: Vec<Flow> = drafts.iter().map(|(_, flow)| flow.clone()).collect();
-        for (spec, mut flow) in drafts {
+        let all_flows: Vec<Flow> = pending_flows.iter().map(|(_, flow)| flow.clone()).collect();
+        for (spec, mut flow) in pending_flows {
             for (index, step) in spec.steps.value().into_iter().flatten().enumerate() {
-                if is_checked(&flow.steps[index], file) {
+                if needs_version_check(&flow.steps[index], file) {
                     flow.steps[index].requirement =
-                        resolve_requirement(&flow, index, step.get_ref(), &changes, errors);
+                        resolve_requirement(&flow, index, step.get_ref(), &all_flows, errors);
                 }
             }
             self.add_flow(flow, spec, file);
@@ -70,23 +70,23 @@ impl ClientDrafts<'_> {
             flow: flow_index,
             index,
         };
-        let first = flow.steps[0].population;
+        let first = flow.steps[0].client_group;
 
         for index in 1..flow.steps.len() {
-            let population = Population {
+            let client_group = ClientGroup {
                 step: Some(step_at(index)),
-                token: file.token_of(flow.steps[index].namespace),
-                ..later_population(&self.populations[first], &flow.steps[index])
+                token: file.session_token(flow.steps[index].namespace),
+                ..later_client_group(&self.client_groups[first], &flow.steps[index])
             };
-            flow.steps[index].population = PopulationIx::from_position(self.populations.len());
-            self.populations.push(population);
-            self.specs.push(Cow::Owned(spec.of_step(index)));
+            flow.steps[index].client_group = ClientGroupIx::from_position(self.client_groups.len());
+            self.client_groups.push(client_group);
+            self.specs.push(Cow::Owned(spec.for_step(index)));
         }
 
         // Each key of a request counts as an operation.
-        let population = &mut self.populations[first];
-        population.step = Some(step_at(0));
-        for stream in &mut population.streams {
+        let client_group = &mut self.client_groups[first];
+        client_group.step = Some(step_at(0));
+        for stream in &mut client_group.streams {
             stream.per_second *= f64::from(flow.steps[0].keys);
         }
         self.flows.push(flow);
@@ -103,7 +103,7 @@ fn key_names(file: &ScenarioFile) -> KeyNames<'_> {
         for step in spec.steps.value().into_iter().flatten() {
             let step = step.get_ref();
             if let Some(operation) = step.operations().next()
-                && let Some(namespace) = file.namespace_named(operation.namespace.get_ref())
+                && let Some(namespace) = file.find_namespace(operation.namespace.get_ref())
             {
                 let names = names.entry(origin(file, namespace)).or_default();
                 names.insert(step.key.value());
@@ -131,14 +131,14 @@ impl FlowResolver<'_, '_> {
     fn resolve(
         &mut self,
         spec: &ClientSpec,
-        index: PopulationIx,
-        clients: &Population,
+        index: ClientGroupIx,
+        clients: &ClientGroup,
     ) -> Option<Flow> {
         let specs = spec.steps.value()?;
         // Collected in two stages, so that every step reports its errors.
         let steps: Vec<Option<FlowStep>> = specs
             .iter()
-            .map(|step| self.step(step.get_ref(), specs, index))
+            .map(|step| self.resolve_step(step.get_ref(), specs, index))
             .collect();
         Some(Flow {
             name: clients.name.clone(),
@@ -146,11 +146,11 @@ impl FlowResolver<'_, '_> {
         })
     }
 
-    fn step(
+    fn resolve_step(
         &mut self,
         spec: &StepSpec,
-        all: &[Spanned<StepSpec>],
-        population: PopulationIx,
+        all_steps: &[Spanned<StepSpec>],
+        client_group: ClientGroupIx,
     ) -> Option<FlowStep> {
         let operation = spec.operations().next()?;
         let namespace = find_namespace(operation.namespace, self.file, self.errors)?;
@@ -160,24 +160,25 @@ impl FlowResolver<'_, '_> {
         let key = ItemKey {
             origin,
             index: names.range(..spec.key.value()).count() as u16,
-            of: names.len() as u16,
+            keys_per_item: names.len() as u16,
         };
         let at = match &spec.at {
             Some(names) => self.locations.resolve_unweighted(names, self.errors),
             None => Vec::new(),
         };
 
-        let first_with = |name| {
-            all.iter()
+        let first_step_in_session = |name| {
+            all_steps
+                .iter()
                 .position(|step| step.get_ref().session.value() == Some(name))
         };
 
         Some(FlowStep {
-            population,
+            client_group,
             namespace,
             kind: operation.kind,
             at,
-            named_session: spec.session.value().and_then(first_with),
+            named_session: spec.session.value().and_then(first_step_in_session),
             session_name: spec.session.value().cloned(),
             after: spec.after.value().cloned(),
             keys: spec.keys.value().copied().unwrap_or(1),
@@ -195,13 +196,14 @@ impl FlowResolver<'_, '_> {
 pub(super) fn assign_item_draws(flow: &mut Flow, namespaces: &[Namespace]) {
     let mut sizes = IndexSet::new();
     for step in &mut flow.steps {
-        let items = namespaces[step.namespace].catalog.count() / usize::from(step.key.of);
+        let items =
+            namespaces[step.namespace].catalog.count() / usize::from(step.key.keys_per_item);
         (step.item_draw, _) = sizes.insert_full(items);
     }
 }
 
 /// Returns true if a step must build on what earlier steps wrote or saw.
-fn is_checked(step: &FlowStep, file: &ScenarioFile) -> bool {
+fn needs_version_check(step: &FlowStep, file: &ScenarioFile) -> bool {
     match step.kind {
         OpKind::Read => true,
         OpKind::Update => !file.namespace_at(step.namespace).merges_writes(),
@@ -214,7 +216,7 @@ fn resolve_requirement(
     flow: &Flow,
     index: usize,
     spec: &StepSpec,
-    changes: &[Flow],
+    all_flows: &[Flow],
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Requirement> {
     let step = &flow.steps[index];
@@ -226,20 +228,20 @@ fn resolve_requirement(
     // An update can't require the version of a change that it may be about to write itself.
     let is_linked = |earlier: &FlowStep| {
         step.kind == OpKind::Read
-            && changes
+            && all_flows
                 .iter()
-                .any(|change| change.changes_both(earlier.key, step.key))
+                .any(|writer| writer.changes_both(earlier.key, step.key))
     };
-    let before = &flow.steps[..index];
+    let earlier_steps = &flow.steps[..index];
     // A read in between must not relieve the step of the flow's own write, or of some of its keys.
-    let of_same_key = (0..index)
-        .filter(|&earlier| before[earlier].key == step.key)
+    let same_key_step = (0..index)
+        .filter(|&earlier| earlier_steps[earlier].key == step.key)
         .max_by_key(|&earlier| {
-            let earlier = &before[earlier];
+            let earlier = &earlier_steps[earlier];
             (earlier.kind != OpKind::Read, earlier.keys.min(step.keys))
         });
-    let Some(earlier) = of_same_key.or_else(|| before.iter().rposition(is_linked)) else {
-        if let Some((key, span)) = spec.keys_of_requirement().next() {
+    let Some(earlier) = same_key_step.or_else(|| earlier_steps.iter().rposition(is_linked)) else {
+        if let Some((key, span)) = spec.requirement_keys().next() {
             errors.push(Diagnostic::new_with_help(
                 format!("`{key}` needs a version, but no earlier step touches this key"),
                 span,
@@ -251,25 +253,25 @@ fn resolve_requirement(
     };
 
     let keep = spec.keep.value().copied();
-    let follows_other_read = of_same_key.is_none() && before[earlier].kind == OpKind::Read;
-    let needs_same = match requires {
+    let follows_other_read = same_key_step.is_none() && earlier_steps[earlier].kind == OpKind::Read;
+    let needs_exact_version = match requires {
         Some(requires) => requires == Requires::Same,
         None => keep.is_some() || follows_other_read,
     };
     Some(Requirement {
         step: earlier,
-        keep: needs_same.then(|| keep.unwrap_or(Duration::ZERO)),
+        keep: needs_exact_version.then(|| keep.unwrap_or(Duration::ZERO)),
         by_version: spec.by_version.value() == Some(&true),
     })
 }
 
 /// The population of a step that follows the first one, as if no flow broke and none retried.
-fn later_population(first: &Population, step: &FlowStep) -> Population {
+fn later_client_group(first: &ClientGroup, step: &FlowStep) -> ClientGroup {
     let mix = Mix::only(step.kind);
 
     let mut streams = Vec::new();
     for stream in first.streams.iter().filter(|stream| stream.is_regular()) {
-        streams.push(Stream {
+        streams.push(TrafficStream {
             mix,
             ..stream.scaled_by(f64::from(step.keys))
         });
@@ -281,7 +283,7 @@ fn later_population(first: &Population, step: &FlowStep) -> Population {
         at.clone_from(&step.at);
     }
 
-    Population {
+    ClientGroup {
         namespace: step.namespace,
         at,
         streams,
@@ -293,7 +295,7 @@ fn later_population(first: &Population, step: &FlowStep) -> Population {
 
 /// Streams that share the operations of `streams` evenly among other locations. Each follows the
 /// course of the busiest one in time.
-fn spread_over(streams: &[Stream], locations: &[LocationIx]) -> Vec<Stream> {
+fn spread_over(streams: &[TrafficStream], locations: &[LocationIx]) -> Vec<TrafficStream> {
     let busiest = streams
         .iter()
         .max_by(|a, b| a.per_second.total_cmp(&b.per_second));
@@ -302,12 +304,12 @@ fn spread_over(streams: &[Stream], locations: &[LocationIx]) -> Vec<Stream> {
     };
 
     let total: f64 = streams.iter().map(|stream| stream.per_second).sum();
-    let share = busiest.scaled_by(total / busiest.per_second / locations.len() as f64);
+    let template = busiest.scaled_by(total / busiest.per_second / locations.len() as f64);
     locations
         .iter()
-        .map(|&location| Stream {
+        .map(|&location| TrafficStream {
             location,
-            ..share.clone()
+            ..template.clone()
         })
         .collect()
 }

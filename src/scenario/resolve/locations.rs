@@ -7,11 +7,11 @@ use itertools::Itertools;
 
 use edgelag_base::geography::Coordinates;
 use edgelag_base::limits::LOCATIONS;
-use edgelag_base::{LocationIx, Problem, Spanned};
+use edgelag_base::{InputError, LocationIx, Spanned};
 use edgelag_model::topology::{self, Location, Territory, split_node_name};
 
 use crate::spec::locations::{
-    ClientLocationsSpec, EdgesSpec, LargestSpec, LocationNames, LocationsSpec, OwnLocation,
+    ClientLocationsSpec, CustomLocation, EdgesSpec, LargestSpec, LocationNames, LocationsSpec,
 };
 use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, nearest};
 
@@ -21,7 +21,7 @@ const GROUP_NAMES: [&str; 2] = ["edges", "replicas"];
 /// Only the first unknown names, up to this number, get a "did you mean" suggestion. A suggestion
 /// compares the name with all known names, which is slow, and the user sees far fewer errors
 /// anyway.
-const MAX_COMPARED_NAMES: usize = 100;
+const MAX_SUGGESTIONS: usize = 100;
 
 /// Messages show at most this many characters of an unknown name.
 const MAX_SHOWN_LENGTH: usize = 80;
@@ -38,9 +38,9 @@ enum LocationGroup {
 
 /// What names are resolved for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Purpose {
+enum ResolveMode {
     /// Placing clients, replicas and caches. A territory means its weighted cities.
-    Span,
+    Place,
     /// Selecting what sites, links and faults apply to. A territory means the used locations in it,
     /// and a location includes its nodes.
     Select,
@@ -57,7 +57,7 @@ enum Purpose {
 pub(super) struct LocationTable<'a> {
     spec: &'a LocationsSpec,
     /// The locations under `[locations.own]`, used or not.
-    own: IndexMap<String, Location>,
+    custom: IndexMap<String, Location>,
     /// The locations and nodes of the case, in the order in which the scenario first names them.
     used: Vec<Location>,
     /// The names of `used`, in the same order.
@@ -67,7 +67,7 @@ pub(super) struct LocationTable<'a> {
     /// The locations and territories that clients name, each with the span of its first use. They
     /// form the group `edges` if the scenario does not define that group.
     default_edges: IndexMap<String, SourceRange>,
-    purpose: Purpose,
+    mode: ResolveMode,
     is_resolving_edges: bool,
     /// The error for each unknown name. Later uses of the name repeat it, so it is shown once.
     unknown_names: IndexMap<String, Diagnostic>,
@@ -76,26 +76,26 @@ pub(super) struct LocationTable<'a> {
 impl<'a> LocationTable<'a> {
     /// An empty table. Checks the locations under `[locations.own]`.
     pub(super) fn new(spec: &'a LocationsSpec, errors: &mut Vec<Diagnostic>) -> LocationTable<'a> {
-        let mut own = IndexMap::new();
+        let mut custom = IndexMap::new();
         let mut earlier_names = SimilarNames::default();
         for (name, definition) in &spec.own {
-            let similar_name = earlier_names.add(name.get_ref());
-            match resolve_own_location(name.get_ref(), *definition, similar_name) {
+            let similar_name = earlier_names.insert(name.get_ref());
+            match resolve_custom_location(name.get_ref(), *definition, similar_name) {
                 Ok(location) => {
-                    own.insert(name.get_ref().clone(), location);
+                    custom.insert(name.get_ref().clone(), location);
                 }
-                Err(problem) => errors.push(Diagnostic::from_problem(problem, name.span())),
+                Err(error) => errors.push(Diagnostic::from_input_error(error, name.span())),
             }
         }
 
         LocationTable {
             spec,
-            own,
+            custom,
             used: Vec::new(),
             used_names: IndexSet::new(),
             replicas: IndexSet::new(),
             default_edges: IndexMap::new(),
-            purpose: Purpose::Span,
+            mode: ResolveMode::Place,
             is_resolving_edges: false,
             unknown_names: IndexMap::new(),
         }
@@ -150,34 +150,34 @@ impl<'a> LocationTable<'a> {
         let mut nodes = Vec::new();
         for number in 1..=count {
             let node = self.used[location].node(location, number);
-            if self.own.contains_key(&node.name) {
+            if self.custom.contains_key(&node.name) {
                 let message = format!("`{}` is both a node and a custom location", node.name);
                 let help = "rename it under [locations.own]";
                 return Err(Diagnostic::new_with_help(message, span.clone(), help));
             }
-            nodes.push(self.add(node, span)?);
+            nodes.push(self.intern(node, span)?);
         }
         Ok(nodes)
     }
 
-    /// From now on, names select from what the case uses; see [`Purpose::Select`].
+    /// From now on, names select from what the case uses; see [`ResolveMode::Select`].
     pub(super) fn select_from_used(&mut self) {
-        self.purpose = Purpose::Select;
+        self.mode = ResolveMode::Select;
     }
 
     pub(super) fn is_group(&self, name: &str) -> bool {
-        self.group_named(name).is_some()
+        self.find_group(name).is_some()
     }
 
     pub(super) fn is_territory(&self, name: &str) -> bool {
-        self.territory_named(name).is_some()
+        self.find_territory(name).is_some()
     }
 
     /// The name that identifies a location in results, such as `FRA` for `Frankfurt`. A name that
     /// is not the name of exactly one built-in location is returned unchanged.
     pub(super) fn canonical_name<'n>(&self, name: &'n str) -> &'n str {
         match topology::locations_named(name)[..] {
-            [built_in] if !self.own.contains_key(name) => built_in.name,
+            [built_in] if !self.custom.contains_key(name) => built_in.name,
             _ => name,
         }
     }
@@ -219,7 +219,7 @@ impl<'a> LocationTable<'a> {
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         let span = name.span();
-        let members = match self.group_named(name.get_ref()) {
+        let members = match self.find_group(name.get_ref()) {
             None => match self.resolve_member(name) {
                 Ok(location) => vec![location],
                 Err(error) => {
@@ -235,25 +235,29 @@ impl<'a> LocationTable<'a> {
             }
         };
 
-        match self.purpose {
-            Purpose::Span => members,
-            Purpose::Select => self.with_nodes(members),
+        match self.mode {
+            ResolveMode::Place => members,
+            ResolveMode::Select => self.with_nodes(members),
         }
     }
 
     /// Resolves a location or group, with the share of each member. The cities of a territory are
     /// weighted by population; the members of other groups have equal shares.
-    pub(super) fn resolve_shares(
+    pub(super) fn resolve_weighted(
         &mut self,
         name: &Spanned<String>,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<(LocationIx, f64)> {
         let members = self.resolve_name_or_group(name, errors);
-        let shares = match self.territory_named(name.get_ref()) {
-            Some(territory) => territory.cities().iter().map(|city| city.share).collect(),
+        let weights = match self.find_territory(name.get_ref()) {
+            Some(territory) => territory
+                .cities()
+                .iter()
+                .map(|city| city.fraction)
+                .collect(),
             None => vec![1.0 / members.len() as f64; members.len()],
         };
-        members.into_iter().zip(shares).collect()
+        members.into_iter().zip(weights).collect()
     }
 
     /// Resolves a list of locations and groups. The result has each location once, in the order of
@@ -272,12 +276,12 @@ impl<'a> LocationTable<'a> {
         }
 
         let mut locations = IndexSet::new();
-        let mut named_singly = BTreeSet::new();
+        let mut explicit_locations = BTreeSet::new();
         for name in names.get_ref() {
             let members = self.resolve_name_or_group(name, errors);
             if !self.is_group(name.get_ref())
                 && let Some(&location) = members.first()
-                && !named_singly.insert(location)
+                && !explicit_locations.insert(location)
             {
                 let message = format!("`{}` is listed twice", name.get_ref());
                 errors.push(Diagnostic::unlabeled(message, name.span()));
@@ -305,7 +309,7 @@ impl<'a> LocationTable<'a> {
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         for name in names.get_ref().list(names.span()) {
-            if let Some(territory) = self.territory_named(name.get_ref()) {
+            if let Some(territory) = self.find_territory(name.get_ref()) {
                 let cities = territory.cities().iter().take(2);
                 let mut cities = cities.map(|city| format!("{:?}", city.location.name));
                 errors.push(Diagnostic::new_with_help(
@@ -322,18 +326,18 @@ impl<'a> LocationTable<'a> {
     }
 
     /// The group with this name, if any. Own locations take precedence over territories.
-    fn group_named(&self, name: &str) -> Option<LocationGroup> {
+    fn find_group(&self, name: &str) -> Option<LocationGroup> {
         match name {
             "edges" => Some(LocationGroup::Edges),
             "replicas" => Some(LocationGroup::Replicas),
-            _ if self.own.contains_key(name) => None,
-            "all" if self.purpose == Purpose::Select => Some(LocationGroup::All),
+            _ if self.custom.contains_key(name) => None,
+            "all" if self.mode == ResolveMode::Select => Some(LocationGroup::All),
             _ => Territory::from_name(name).map(LocationGroup::Territory),
         }
     }
 
-    fn territory_named(&self, name: &str) -> Option<&'static Territory> {
-        match self.group_named(name)? {
+    fn find_territory(&self, name: &str) -> Option<&'static Territory> {
+        match self.find_group(name)? {
             LocationGroup::Territory(territory) => Some(territory),
             _ => None,
         }
@@ -344,7 +348,7 @@ impl<'a> LocationTable<'a> {
     }
 
     /// The index of a location or node, which is added if it is new.
-    fn add(&mut self, location: Location, span: &SourceRange) -> Result<LocationIx, Diagnostic> {
+    fn intern(&mut self, location: Location, span: &SourceRange) -> Result<LocationIx, Diagnostic> {
         if let Some(position) = self.used_names.get_index_of(&location.name) {
             return Ok(LocationIx::from_position(position));
         }
@@ -361,7 +365,7 @@ impl<'a> LocationTable<'a> {
 
     /// Resolves a name that is not a group, where a group would be valid, too.
     fn resolve_member(&mut self, name: &Spanned<String>) -> Result<LocationIx, Diagnostic> {
-        if self.purpose == Purpose::Select {
+        if self.mode == ResolveMode::Select {
             return self.resolve_location_or_node(name.get_ref(), name.span());
         }
         let territories: Vec<&str> = Territory::all_names().collect();
@@ -375,11 +379,11 @@ impl<'a> LocationTable<'a> {
         span: SourceRange,
         other_names: &[&str],
     ) -> Result<LocationIx, Diagnostic> {
-        if let Some(own) = self.own.get(name) {
-            return self.add(own.clone(), &span);
+        if let Some(custom) = self.custom.get(name) {
+            return self.intern(custom.clone(), &span);
         }
         if let [built_in] = topology::locations_named(name)[..] {
-            return self.add(Location::from_spelling(built_in, name), &span);
+            return self.intern(Location::from_spelling(built_in, name), &span);
         }
 
         if !self.unknown_names.contains_key(name) {
@@ -393,19 +397,22 @@ impl<'a> LocationTable<'a> {
     fn split_node<'n>(&self, name: &'n str) -> Option<(&'n str, u32)> {
         let (location, number) = split_node_name(name)?;
         let is_location =
-            self.own.contains_key(location) || topology::locations_named(location).len() == 1;
-        (is_location && !self.own.contains_key(name)).then_some((location, number))
+            self.custom.contains_key(location) || topology::locations_named(location).len() == 1;
+        (is_location && !self.custom.contains_key(name)).then_some((location, number))
     }
 
     /// The locations, followed by their nodes.
     fn with_nodes(&self, locations: Vec<LocationIx>) -> Vec<LocationIx> {
-        let mut all: IndexSet<LocationIx> = locations.into_iter().collect();
+        let mut members: IndexSet<LocationIx> = locations.into_iter().collect();
         for node in self.indices() {
-            if self.used[node].parent.is_some_and(|it| all.contains(&it)) {
-                all.insert(node);
+            if self.used[node]
+                .parent
+                .is_some_and(|parent| members.contains(&parent))
+            {
+                members.insert(node);
             }
         }
-        all.into_iter().collect()
+        members.into_iter().collect()
     }
 
     /// Resolves each name as a single location. All errors point at `span`.
@@ -476,12 +483,12 @@ impl<'a> LocationTable<'a> {
         }
 
         // Even for a fault, a territory of clients means only the cities that they are in.
-        let purpose = std::mem::replace(&mut self.purpose, Purpose::Span);
+        let mode = std::mem::replace(&mut self.mode, ResolveMode::Place);
         let mut locations = IndexSet::new();
         for (name, span) in self.default_edges.clone() {
             locations.extend(self.resolve_name_or_group(&Spanned::new(span, name), errors));
         }
-        self.purpose = purpose;
+        self.mode = mode;
         locations.into_iter().collect()
     }
 
@@ -509,7 +516,7 @@ impl<'a> LocationTable<'a> {
         span: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        if self.purpose == Purpose::Span {
+        if self.mode == ResolveMode::Place {
             let codes = territory.cities().iter().map(|city| city.location.name);
             return self.resolve_each(codes, span, errors);
         }
@@ -536,8 +543,8 @@ impl<'a> LocationTable<'a> {
         span: SourceRange,
         other_names: &[&str],
     ) -> Diagnostic {
-        let meanings = topology::locations_named(name);
-        let (message, help) = if let Some(group) = self.group_named(name) {
+        let matches = topology::locations_named(name);
+        let (message, help) = if let Some(group) = self.find_group(name) {
             let help = match group {
                 LocationGroup::Territory(territory) => {
                     let city = busiest_city(territory);
@@ -549,12 +556,13 @@ impl<'a> LocationTable<'a> {
         } else if let Some((location, _)) = self.split_node(name) {
             let message = format!("`{name}` is a node, not a location");
             (message, format!("use `{location}`"))
-        } else if let Some([first, second]) = topology::meanings_of_ambiguous(name) {
+        } else if let Some([first, second]) = topology::ambiguous_meanings(name) {
             let message = format!("`{name}` is ambiguous");
             (message, format!("use `{first}` or `{second}`"))
-        } else if !meanings.is_empty() {
-            let choices = meanings.iter();
-            let mut choices = choices.map(|it| format!("`{}` ({})", it.name, it.country));
+        } else if !matches.is_empty() {
+            let choices = matches.iter();
+            let mut choices =
+                choices.map(|candidate| format!("`{}` ({})", candidate.name, candidate.country));
             let message = format!("several locations are called `{name}`");
             (message, format!("use {}", choices.join(" or ")))
         } else {
@@ -565,7 +573,7 @@ impl<'a> LocationTable<'a> {
     }
 
     fn help_for_unknown(&self, name: &str, other_names: &[&str]) -> String {
-        if self.unknown_names.len() < MAX_COMPARED_NAMES
+        if self.unknown_names.len() < MAX_SUGGESTIONS
             && let Some(similar) = nearest(name, &self.suggestions(other_names))
         {
             return format!("did you mean `{similar}`?");
@@ -576,25 +584,25 @@ impl<'a> LocationTable<'a> {
     /// The names that can be suggested for a misspelled name. If several are equally similar, the
     /// earliest in this list is suggested.
     fn suggestions<'s>(&'s self, other_names: &[&'s str]) -> Vec<&'s str> {
-        let mut names: Vec<&str> = self.own.keys().map(String::as_str).collect();
+        let mut names: Vec<&str> = self.custom.keys().map(String::as_str).collect();
         for location in &self.used {
-            if self.purpose == Purpose::Select || !location.is_node() {
+            if self.mode == ResolveMode::Select || !location.is_node() {
                 names.extend([&*location.name, &*location.label]);
-                names.extend(topology::names_of(&location.name));
+                names.extend(topology::names_for(&location.name));
             }
         }
         names.extend(GROUP_NAMES);
         names.extend(other_names);
 
-        if self.purpose == Purpose::Span {
+        if self.mode == ResolveMode::Place {
             for code in topology::names() {
-                names.extend(topology::names_of(code));
+                names.extend(topology::names_for(code));
             }
         }
         names.retain(|&name| {
             let is_ambiguous = topology::locations_named(name).len() > 1
-                || topology::meanings_of_ambiguous(name).is_some();
-            !is_ambiguous || self.own.contains_key(name)
+                || topology::ambiguous_meanings(name).is_some();
+            !is_ambiguous || self.custom.contains_key(name)
         });
         names
     }
@@ -617,7 +625,7 @@ impl<'a> LocationTable<'a> {
 /// The city with the largest share of a territory, or its code if several cities have that name.
 fn busiest_city(territory: &Territory) -> &'static str {
     let cities = territory.cities().iter();
-    let busiest = cities.max_by(|a, b| a.share.total_cmp(&b.share));
+    let busiest = cities.max_by(|a, b| a.fraction.total_cmp(&b.fraction));
     let location = busiest.expect("a territory has cities").location;
 
     if topology::locations_named(location.label()) == [location] {
@@ -650,20 +658,20 @@ pub(super) fn names_without_coordinates<'l>(
 
 /// Checks an entry of `[locations.own]` and converts it into a location. `similar_name` is the name
 /// of an earlier entry that differs from `name` only in upper and lower case, if there is one.
-fn resolve_own_location(
+fn resolve_custom_location(
     name: &str,
-    definition: OwnLocation,
+    definition: CustomLocation,
     similar_name: Option<&str>,
-) -> Result<Location, Problem> {
+) -> Result<Location, InputError> {
     check_name(name)?;
     if let Some(similar_name) = similar_name {
-        return Err(Problem::new(format!(
+        return Err(InputError::new(format!(
             "this location name differs from `{similar_name}` only in capitalization"
         )));
     }
     if topology::find(name).is_some() || GROUP_NAMES.contains(&name) {
         let message = format!("`{name}` is the name of a built-in location or group");
-        return Err(Problem::new(message));
+        return Err(InputError::new(message));
     }
 
     let coordinates = match (definition.latitude, definition.longitude) {
@@ -671,7 +679,7 @@ fn resolve_own_location(
         (Some(latitude), Some(longitude)) => Some(Coordinates::new(latitude, longitude)?),
         _ => {
             let message = format!("`{name}` needs both `latitude` and `longitude`");
-            return Err(Problem::new(message));
+            return Err(InputError::new(message));
         }
     };
     Ok(Location {

@@ -4,35 +4,38 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use edgelag_base::PopulationIx;
-use edgelag_model::case::{Namespace, Population, PopulationKeys, Stream};
+use edgelag_base::ClientGroupIx;
+use edgelag_model::case::{ClientGroup, ClientGroupKeys, Namespace, TrafficStream};
 use edgelag_model::workload::{Mix, OpKind};
-use edgelag_plan::offered_load::share_of_renewals;
+use edgelag_plan::offered_load::ttl_miss_ratio;
 
-use crate::resolve::flows::ClientDrafts;
+use crate::resolve::flows::UnresolvedClients;
 use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
 
-impl ClientDrafts<'_> {
+impl UnresolvedClients<'_> {
     /// Adds the writers of all clients with `write_on_miss`, as if every read missed.
     pub(super) fn add_miss_writers(&mut self, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
         for (position, spec) in file.client.values().enumerate() {
             let Some(expires) = &spec.write_on_miss else {
                 continue;
             };
-            let readers = &self.populations[position];
+            let readers = &self.client_groups[position];
             if spec.reads.is_none() || readers.reads_per_second() == 0.0 {
                 let message = "`write_on_miss` needs a rate of `reads`";
                 errors.push(Diagnostic::unlabeled(message, expires.span()));
                 continue;
             }
 
-            let writes_for_good = |it: &Population| {
-                let puts = it.mix.share(OpKind::Write) + it.mix.share(OpKind::Update);
-                it.namespace == readers.namespace && it.expires.is_none() && puts > 0.0
+            let writes_without_expiry = |group: &ClientGroup| {
+                let write_fraction =
+                    group.mix.fraction(OpKind::Write) + group.mix.fraction(OpKind::Update);
+                group.namespace == readers.namespace
+                    && group.expires.is_none()
+                    && write_fraction > 0.0
             };
-            if self.populations.iter().any(writes_for_good) {
+            if self.client_groups.iter().any(writes_without_expiry) {
                 let message = "other writes to this namespace never expire, so misses would end; \
                                set `expires` for them";
                 errors.push(Diagnostic::unlabeled(message, expires.span()));
@@ -41,23 +44,23 @@ impl ClientDrafts<'_> {
 
             let mix = Mix::only(OpKind::Write);
             let regular = readers.streams.iter().filter(|stream| stream.is_regular());
-            let streams = regular.map(|stream| Stream {
+            let streams = regular.map(|stream| TrafficStream {
                 mix,
-                ..stream.scaled_by(stream.mix.share(OpKind::Read))
+                ..stream.scaled_by(stream.mix.fraction(OpKind::Read))
             });
-            let writers = Population {
+            let writers = ClientGroup {
                 streams: streams.collect(),
                 mix,
-                fills_misses_of: Some(PopulationIx::from_position(position)),
+                fills_misses_for: Some(ClientGroupIx::from_position(position)),
                 expires: Some(expires.get_ref().clone()),
                 sessions: None,
                 token: None,
                 ..readers.clone()
             };
 
-            self.populations[position].miss_writers =
-                Some(PopulationIx::from_position(self.populations.len()));
-            self.populations.push(writers);
+            self.client_groups[position].miss_writers =
+                Some(ClientGroupIx::from_position(self.client_groups.len()));
+            self.client_groups.push(writers);
             self.specs.push(Cow::Owned(ClientSpec {
                 expires: Some(expires.clone()),
                 think: None,
@@ -69,29 +72,32 @@ impl ClientDrafts<'_> {
 }
 
 /// Reduces the rates of the writers to an estimate of the misses, once the keys are known.
-pub(super) fn estimate_misses(namespaces: &[Namespace], populations: &mut [Population]) {
+pub(super) fn estimate_misses(namespaces: &[Namespace], client_groups: &mut [ClientGroup]) {
     let mut reads = vec![0.0; namespaces.len()];
-    for readers in populations.iter().filter(|it| it.miss_writers.is_some()) {
+    for readers in client_groups
+        .iter()
+        .filter(|group| group.miss_writers.is_some())
+    {
         reads[readers.namespace] += readers.reads_per_second();
     }
 
-    for position in 0..populations.len() {
-        let writers = &populations[position];
-        let (Some(readers), Some(expires)) = (writers.fills_misses_of, &writers.expires) else {
+    for position in 0..client_groups.len() {
+        let writers = &client_groups[position];
+        let (Some(readers), Some(expires)) = (writers.fills_misses_for, &writers.expires) else {
             continue;
         };
-        let popularity = match &populations[readers].read_keys {
+        let popularity = match &client_groups[readers].read_keys {
             Some(keys) => &keys.popularity,
             None => namespaces[writers.namespace].catalog.popularity(),
         };
-        let share = share_of_renewals(popularity, reads[writers.namespace], expires.median());
+        let miss_ratio = ttl_miss_ratio(popularity, reads[writers.namespace], expires.median());
 
         // No key is written much more than once per expiry, however hot it is.
-        let uniform = PopulationKeys::uniform(popularity.count());
-        let writers = &mut populations[position];
+        let uniform = ClientGroupKeys::uniform(popularity.count());
+        let writers = &mut client_groups[position];
         writers.write_keys = Some(Arc::new(uniform));
         for stream in &mut writers.streams {
-            *stream = stream.scaled_by(share);
+            *stream = stream.scaled_by(miss_ratio);
         }
     }
 }

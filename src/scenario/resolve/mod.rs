@@ -39,12 +39,12 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use edgelag_base::limits::TRIALS;
-use edgelag_base::{Duration, NamespaceIx, PopulationIx, Spanned, Time};
-use edgelag_model::case::{Case, Namespace, Population, Rounds};
+use edgelag_base::{ClientGroupIx, Duration, NamespaceIx, Spanned, Time};
+use edgelag_model::case::{Case, ClientGroup, Namespace, Rounds};
 use edgelag_model::network::Network;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_model::workload::{Peak, TraceKeys};
-use edgelag_plan::{StartPlan, Times, choose_duration, needed_warmup};
+use edgelag_plan::{StartPlan, TrialTimes, choose_duration, required_warmup};
 
 use crate::check::caches::check_ttls;
 use crate::check::faults::check_faults;
@@ -53,12 +53,13 @@ use crate::check::size_limits::check_location_pairs;
 use crate::check::steps::{check_flows, check_step_count};
 use crate::resolve::capacity::check_capacities;
 use crate::resolve::change_streams::{
-    check_change_count, check_change_streams, check_receiver_count, rebuild_change_populations,
+    check_change_group_count, check_change_streams, check_receiver_count,
+    rebuild_change_client_groups,
 };
 use crate::resolve::checked_traces::TraceCache;
-use crate::resolve::clients::{resolve_clients, set_client_keys, set_keys_of_steps, share_homes};
-use crate::resolve::faults::FaultDrafts;
-use crate::resolve::flows::ClientDrafts;
+use crate::resolve::clients::{propagate_homes, resolve_clients, set_client_keys, set_step_keys};
+use crate::resolve::faults::UnresolvedFaults;
+use crate::resolve::flows::UnresolvedClients;
 use crate::resolve::locations::LocationTable;
 use crate::resolve::miss_writers::estimate_misses;
 use crate::resolve::namespaces::{NamespaceContext, NamespaceLocations};
@@ -79,7 +80,7 @@ pub(crate) struct CommonInputs<'a> {
     networks: NetworkCache,
     traces: TraceCache,
     /// The least times to choose, so that cases with a timeline cover the same time.
-    pub(crate) shared_times: Times,
+    pub(crate) shared_times: TrialTimes,
 }
 
 impl<'a> CommonInputs<'a> {
@@ -89,7 +90,7 @@ impl<'a> CommonInputs<'a> {
             policies,
             networks: NetworkCache::default(),
             traces: TraceCache::default(),
-            shared_times: Times::default(),
+            shared_times: TrialTimes::default(),
         }
     }
 }
@@ -107,13 +108,13 @@ pub(crate) fn resolve(
     check_step_count(file)?;
     check_receiver_count(file)?;
 
-    let is_sized = file.duration.is_none();
-    let file = &*with_times(file, document, common)?;
-    let draft = CaseDraft::resolve(file, document, common)?;
-    let client_specs = draft.clients.specs.clone();
-    let site_locations = draft.sites.locations_by_table.clone();
+    let has_auto_duration = file.duration.is_none();
+    let file = &*with_default_times(file, document, common)?;
+    let partial = PartialCase::resolve(file, document, common)?;
+    let client_specs = partial.clients.specs.clone();
+    let site_locations = partial.sites.locations_by_table.clone();
 
-    let mut case = draft.into_case(label, common.policies)?;
+    let mut case = partial.into_case(label, common.policies)?;
     StartPlan::new(&case).apply(&mut case);
 
     let mut errors = Vec::new();
@@ -126,8 +127,8 @@ pub(crate) fn resolve(
     errors.extend(check_warmup(&case, file, document).err());
     Diagnostics::check(errors)?;
 
-    plan::plan_run(&case, file, document, is_sized)?.apply(&mut case);
-    case.limits = file.limits.of_trial(case.rounds.first());
+    plan::plan_run(&case, file, document, has_auto_duration)?.apply(&mut case);
+    case.limits = file.limits.per_trial(case.rounds.first());
     set_thresholds(&mut case, file, document)?;
     Ok(case)
 }
@@ -136,7 +137,7 @@ pub(crate) fn resolve(
 ///
 /// # Errors
 /// Those of the first stage.
-pub(crate) fn locations_of_any_of(
+pub(crate) fn any_of_locations(
     file: &ScenarioFile,
     document: &Document,
     common: &mut CommonInputs,
@@ -144,14 +145,14 @@ pub(crate) fn locations_of_any_of(
     check_step_count(file)?;
     check_receiver_count(file)?;
 
-    let draft = CaseDraft::resolve(file, document, common)?;
-    let name = |&at| draft.locations.name(at).to_owned();
-    Ok(draft.faults.any_of.iter().map(name).collect())
+    let partial = PartialCase::resolve(file, document, common)?;
+    let name = |&location| partial.locations.name(location).to_owned();
+    Ok(partial.faults.any_of.iter().map(name).collect())
 }
 
 /// Fills in the warm-up, the duration, and the incident starts that the file leaves out. They follow
 /// from the case, so that is resolved once without them.
-fn with_times<'f>(
+fn with_default_times<'f>(
     file: &'f ScenarioFile,
     document: &Document,
     common: &mut CommonInputs,
@@ -162,28 +163,31 @@ fn with_times<'f>(
         return Ok(Cow::Borrowed(file));
     }
 
-    let mut case = CaseDraft::resolve(file, document, common)?.into_case("", common.policies)?;
+    let mut case = PartialCase::resolve(file, document, common)?.into_case("", common.policies)?;
     StartPlan::new(&case).apply(&mut case);
-    let at_least = common.shared_times;
+    let min_times = common.shared_times;
     let mut file = file.clone();
     timing::schedule_at_worst_time(&mut file, &case);
 
-    let needed = needed_warmup(&case).max(at_least.warmup);
+    let min_warmup = required_warmup(&case).max(min_times.warmup);
     let duration = file.duration.take().unwrap_or_else(|| {
         let incidents = plan::incident_times(&file);
-        let chosen = choose_duration(&case, &incidents, file.warmup.unwrap_or_default());
-        Spanned::new(document.span_of("client"), chosen.max(at_least.duration))
+        let default_duration = choose_duration(&case, &incidents, file.warmup.unwrap_or_default());
+        Spanned::new(
+            document.span_at("client"),
+            default_duration.max(min_times.duration),
+        )
     });
     // A longer warm-up would leave too little of the trace. `check_warmup` reports that.
     file.warmup
-        .get_or_insert(needed.min(duration.get_ref().half()));
+        .get_or_insert(min_warmup.min(duration.get_ref().half()));
     file.duration = Some(duration);
     Ok(Cow::Owned(file))
 }
 
 /// Rejects a trace that would be measured while the caches are still filling.
 fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result<(), Diagnostic> {
-    let needed = needed_warmup(case);
+    let needed = required_warmup(case);
     let warmup = case.warmup.since(Time::ZERO);
     if warmup >= needed {
         return Ok(());
@@ -194,16 +198,16 @@ fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result
     } else {
         format!("the caches need {needed} to fill, but only {warmup} of the trace can warm them up")
     };
-    let mut traces = file.client.values().filter_map(|it| it.trace.as_ref());
+    let mut traces = file.client.values().filter_map(|spec| spec.trace.as_ref());
     let span = traces
         .next()
-        .map_or(document.span_of("client"), Spanned::span);
+        .map_or(document.span_at("client"), Spanned::span);
     let help = "to measure caches that start empty, set start = \"cold\"";
     Err(Diagnostic::new_with_help(message, span, help))
 }
 
 /// A case whose locations are all known, but whose namespaces are not resolved yet.
-struct CaseDraft<'f> {
+struct PartialCase<'f> {
     file: &'f ScenarioFile,
     document: &'f Document,
     locations: LocationTable<'f>,
@@ -211,14 +215,14 @@ struct CaseDraft<'f> {
     namespace_locations: Vec<NamespaceLocations>,
     /// The keys that the traces of each namespace name, indexed by namespace.
     trace_keys: Vec<Arc<TraceKeys>>,
-    clients: ClientDrafts<'f>,
+    clients: UnresolvedClients<'f>,
     peaks: Vec<Peak>,
     sites: Sites,
     network: Arc<Network>,
-    faults: FaultDrafts,
+    faults: UnresolvedFaults,
 }
 
-impl<'f> CaseDraft<'f> {
+impl<'f> PartialCase<'f> {
     /// Runs the first stage: resolves everything that names locations.
     ///
     /// A location gets its index when it is first named. Reordering the steps would therefore
@@ -227,7 +231,7 @@ impl<'f> CaseDraft<'f> {
         file: &'f ScenarioFile,
         document: &'f Document,
         common: &mut CommonInputs,
-    ) -> Result<CaseDraft<'f>, Diagnostics> {
+    ) -> Result<PartialCase<'f>, Diagnostics> {
         let mut errors = Vec::new();
         check_duration_and_trials(file, &mut errors);
         check_required_tables(file, &mut errors);
@@ -249,10 +253,10 @@ impl<'f> CaseDraft<'f> {
 
         let mut traces = CaseTraces::new(file, common.files, &mut common.traces, &mut errors);
         let mut clients = resolve_clients(file, &mut locations, &mut traces, &mut errors);
-        let trace_keys = traces.finish(&mut clients.populations, &mut errors);
-        let peaks = resolve_peaks(file, &mut clients.populations, &mut errors);
-        check_change_count(file, &clients.populations)?;
-        rebuild_change_populations(file, clients.specs.len(), &mut clients.populations);
+        let trace_keys = traces.finish(&mut clients.client_groups, &mut errors);
+        let peaks = resolve_peaks(file, &mut clients.client_groups, &mut errors);
+        check_change_group_count(file, &clients.client_groups)?;
+        rebuild_change_client_groups(file, clients.specs.len(), &mut clients.client_groups);
 
         locations.select_from_used();
         let sites = Sites::resolve(&file.site, &mut locations, &mut errors);
@@ -264,7 +268,7 @@ impl<'f> CaseDraft<'f> {
             .iter()
             .map(|namespace| &namespace.replicas[..])
             .collect();
-        let faults = FaultDrafts::resolve(file, &replicas, &mut locations, &mut errors);
+        let faults = UnresolvedFaults::resolve(file, &replicas, &mut locations, &mut errors);
 
         Diagnostics::check(errors)?;
         let serving_count = namespace_locations
@@ -273,7 +277,7 @@ impl<'f> CaseDraft<'f> {
             .sum();
         check_location_pairs(serving_count, locations.count(), file)?;
 
-        Ok(CaseDraft {
+        Ok(PartialCase {
             file,
             document,
             locations,
@@ -294,7 +298,7 @@ impl<'f> CaseDraft<'f> {
         let mut errors = Vec::new();
 
         let mut namespaces = Vec::new();
-        let by_namespace = group_by_namespace(&self.clients.populations, file.namespace.len());
+        let by_namespace = group_by_namespace(&self.clients.client_groups, file.namespace.len());
         for (position, namespace_locations) in self.namespace_locations.into_iter().enumerate() {
             let index = NamespaceIx::from_position(position);
             let context = NamespaceContext {
@@ -303,8 +307,8 @@ impl<'f> CaseDraft<'f> {
                 index,
                 locations: self.locations.used(),
                 network: &self.network,
-                populations: &self.clients.populations,
-                own_populations: &by_namespace[index],
+                client_groups: &self.clients.client_groups,
+                client_group_indices: &by_namespace[index],
                 client_specs: &self.clients.specs,
                 trace_keys: &self.trace_keys[index],
                 sites: &self.sites,
@@ -314,50 +318,50 @@ impl<'f> CaseDraft<'f> {
             namespaces.extend(context.resolve(namespace_locations, &mut errors));
         }
 
-        let ClientDrafts {
-            mut populations,
+        let UnresolvedClients {
+            mut client_groups,
             specs,
             mut flows,
         } = self.clients;
-        set_client_keys(file, &namespaces, &mut populations, &mut errors);
+        set_client_keys(file, &namespaces, &mut client_groups, &mut errors);
         if errors.is_empty() {
-            share_homes(file, &namespaces, &mut populations, &mut errors);
+            propagate_homes(file, &namespaces, &mut client_groups, &mut errors);
         }
         Diagnostics::check(errors)?;
 
         for flow in &mut flows {
             flows::assign_item_draws(flow, &namespaces);
-            set_keys_of_steps(flow, &namespaces, &mut populations);
+            set_step_keys(flow, &namespaces, &mut client_groups);
         }
-        estimate_misses(&namespaces, &mut populations);
+        estimate_misses(&namespaces, &mut client_groups);
         // The populations of changes copy the written keys of the clients. These keys were unknown
         // in the first stage, so the populations are built again.
-        rebuild_change_populations(file, specs.len(), &mut populations);
-        link_namespaces(&mut namespaces, &populations);
+        rebuild_change_client_groups(file, specs.len(), &mut client_groups);
+        link_namespaces(&mut namespaces, &client_groups);
 
         let mut case = Case {
             label: label.to_owned(),
             seed: file.seed,
             rounds: Rounds::fixed(1),
-            queues_begin: Time::MIN,
+            queues_start_at: Time::MIN,
             starts_cold: file.start == StartSpec::Cold,
             warmup: file.warmup_time(),
             duration: file.end_time(),
             locations: self.locations.used().to_vec(),
             network: self.network,
             namespaces,
-            populations,
+            client_groups,
             flows,
             faults: self.faults.into_faults(self.locations.count()),
             peaks: self.peaks,
             sample: None,
-            limits: file.limits.of_trial(1),
+            limits: file.limits.per_trial(1),
             stations: Vec::new(),
             bandwidths: self.sites.bandwidths,
             capacities: self.sites.capacities,
             thresholds: Vec::new(),
             objective: None,
-            shown: Vec::new(),
+            featured_metrics: Vec::new(),
         };
         case.add_standby_locations();
         set_stations(&mut case, file, &self.sites.servers);
@@ -367,19 +371,19 @@ impl<'f> CaseDraft<'f> {
 }
 
 /// The indices of the populations of each of `count` namespaces.
-fn group_by_namespace(populations: &[Population], count: usize) -> Vec<Vec<PopulationIx>> {
+fn group_by_namespace(client_groups: &[ClientGroup], count: usize) -> Vec<Vec<ClientGroupIx>> {
     let mut groups = vec![Vec::new(); count];
-    for (position, population) in populations.iter().enumerate() {
-        groups[population.namespace].push(PopulationIx::from_position(position));
+    for (position, client_group) in client_groups.iter().enumerate() {
+        groups[client_group.namespace].push(ClientGroupIx::from_position(position));
     }
     groups
 }
 
 /// Gives each namespace its populations and receivers, so that nothing has to search for them.
-fn link_namespaces(namespaces: &mut [Namespace], populations: &[Population]) {
-    let groups = group_by_namespace(populations, namespaces.len());
+fn link_namespaces(namespaces: &mut [Namespace], client_groups: &[ClientGroup]) {
+    let groups = group_by_namespace(client_groups, namespaces.len());
     for (position, group) in groups.into_iter().enumerate() {
-        namespaces[position].populations = group;
+        namespaces[position].client_groups = group;
 
         if let Some(stream) = &namespaces[position].change_stream {
             let source = stream.source;

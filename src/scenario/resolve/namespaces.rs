@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use edgelag_base::{Duration, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Spanned, Time};
+use edgelag_base::{ClientGroupIx, Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned, Time};
 use edgelag_model::cache::TierSpec;
-use edgelag_model::case::{Namespace, Population, UpperTier};
+use edgelag_model::case::{ClientGroup, Namespace, UpperTier};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Network;
 use edgelag_model::quota::ExhaustedLimits;
@@ -18,9 +18,9 @@ use edgelag_model::workload::{Keys, TraceKeys};
 use crate::check::caches::check_caches;
 use crate::check::clients::ResolvedClients;
 use crate::check::namespaces::check_namespace;
-use crate::presets::Evidence;
+use crate::presets::Provenance;
 use crate::resolve::change_streams::resolve_change_stream;
-use crate::resolve::faults::FaultDrafts;
+use crate::resolve::faults::UnresolvedFaults;
 use crate::resolve::key_origins::key_origins;
 use crate::resolve::locations::LocationTable;
 use crate::resolve::prices::resolve_price;
@@ -108,15 +108,15 @@ pub(super) struct NamespaceContext<'a> {
     pub(super) network: &'a Network,
     /// The populations of all namespaces. First come those of clients and their steps. The
     /// populations that represent streams of changes follow.
-    pub(super) populations: &'a [Population],
+    pub(super) client_groups: &'a [ClientGroup],
     /// Those of them that use this namespace.
-    pub(super) own_populations: &'a [PopulationIx],
+    pub(super) client_group_indices: &'a [ClientGroupIx],
     /// The tables of the populations of clients and steps.
     pub(super) client_specs: &'a [Cow<'a, ClientSpec>],
     /// The keys that the traces of this namespace name.
     pub(super) trace_keys: &'a TraceKeys,
     pub(super) sites: &'a Sites,
-    pub(super) faults: &'a FaultDrafts,
+    pub(super) faults: &'a UnresolvedFaults,
     pub(super) policies: &'a CustomPolicies,
 }
 
@@ -150,7 +150,7 @@ impl<'a> NamespaceContext<'a> {
 
         let may_fail = self.may_fail(&placement, &policy, upper.as_ref());
         let visibility_context = VisibilityContext {
-            populations: self.namespace_populations().collect(),
+            client_groups: self.namespace_client_groups().collect(),
             tiers: [local.as_ref(), edge.as_ref(), upper_rules]
                 .into_iter()
                 .flatten()
@@ -173,7 +173,7 @@ impl<'a> NamespaceContext<'a> {
         Some(Namespace {
             name: self.name().to_owned(),
             // `set_start` sets the final value once the case is complete.
-            begins: Time::ZERO,
+            starts_at: Time::ZERO,
             cooldown: Duration::ZERO,
             exhausted: ExhaustedLimits::default(),
             catalog,
@@ -190,7 +190,7 @@ impl<'a> NamespaceContext<'a> {
             // `link_namespaces` sets these once all namespaces and populations exist.
             receivers: Vec::new(),
             standby: Vec::new(),
-            populations: Vec::new(),
+            client_groups: Vec::new(),
             visibility,
             conflicts: spec.conflict_rule(),
             catch_up: spec.catch_up.value().copied().unwrap_or_default(),
@@ -206,7 +206,8 @@ impl<'a> NamespaceContext<'a> {
                 .min(),
             restart_after: spec.restart_after,
             has_assumed_capacity: spec.concurrency.as_ref().is_some_and(|concurrency| {
-                Evidence::in_document(self.document, &concurrency.span()) == Some(Evidence::Assumed)
+                Provenance::in_document(self.document, &concurrency.span())
+                    == Some(Provenance::Assumed)
             }),
             limits: spec.limits.clone(),
             price,
@@ -225,12 +226,12 @@ impl<'a> NamespaceContext<'a> {
 
     /// The `[client.NAME]` tables that use this namespace.
     fn clients(&self) -> Vec<ResolvedClients<'a>> {
-        self.own_populations
+        self.client_group_indices
             .iter()
             .filter_map(|&index| {
                 Some(ResolvedClients {
                     spec: self.client_specs.get(index.index())?,
-                    population: &self.populations[index],
+                    client_group: &self.client_groups[index],
                 })
             })
             .collect()
@@ -238,10 +239,10 @@ impl<'a> NamespaceContext<'a> {
 
     /// The populations of this namespace: its clients, and the populations that represent the
     /// changes that it receives.
-    fn namespace_populations(&self) -> impl Iterator<Item = &'a Population> {
-        self.own_populations
+    fn namespace_client_groups(&self) -> impl Iterator<Item = &'a ClientGroup> {
+        self.client_group_indices
             .iter()
-            .map(|&index| &self.populations[index])
+            .map(|&index| &self.client_groups[index])
     }
 
     fn all_locations(&self) -> impl Iterator<Item = LocationIx> {
@@ -250,7 +251,7 @@ impl<'a> NamespaceContext<'a> {
 
     /// The positions of all entries of `candidates`, starting with the location that is nearest to
     /// `from`. Equally near ones are in the order of their names.
-    fn positions_by_distance(&self, from: LocationIx, candidates: &[LocationIx]) -> Vec<usize> {
+    fn indices_by_distance(&self, from: LocationIx, candidates: &[LocationIx]) -> Vec<usize> {
         let mut positions: Vec<usize> = (0..candidates.len()).collect();
         positions.sort_by_key(|&position| {
             let to = candidates[position];
@@ -267,15 +268,15 @@ impl<'a> NamespaceContext<'a> {
             return (Some(Duration::ZERO), false);
         }
 
-        let location_of = |at| enclosing_location(self.locations, at);
-        let is_remote = location_of(from) != location_of(to);
+        let enclosing = |at| enclosing_location(self.locations, at);
+        let is_remote = enclosing(from) != enclosing(to);
         (self.network.distance(from, to), is_remote)
     }
 
     fn build_placement(&self, replicas: Vec<LocationIx>) -> Placement {
         let mut nearest = Vec::new();
         for from in self.all_locations() {
-            let positions = self.positions_by_distance(from, &replicas);
+            let positions = self.indices_by_distance(from, &replicas);
             nearest.push(
                 positions
                     .into_iter()
@@ -295,7 +296,7 @@ impl<'a> NamespaceContext<'a> {
         let rules = resolve_tier(self.spec().cache.upper.value()?, None);
         let serving = self
             .all_locations()
-            .map(|from| self.positions_by_distance(from, &at)[0] as u16)
+            .map(|from| self.indices_by_distance(from, &at)[0] as u16)
             .collect();
         Some(UpperTier { rules, at, serving })
     }
@@ -320,7 +321,7 @@ impl<'a> NamespaceContext<'a> {
             location: &|name| find_location(self.locations, name),
             policies: self.policies,
             key_origins: &|| key_origins(&self.clients(), keys),
-            write_rates: &|| Arc::new(ClientWrites::new(self.namespace_populations())),
+            write_rates: &|| Arc::new(ClientWrites::new(self.namespace_client_groups())),
         };
 
         match replication.get_ref().resolve(placement, &names) {
@@ -331,7 +332,7 @@ impl<'a> NamespaceContext<'a> {
                 problem,
             }) => {
                 let span = field
-                    .and_then(|field| self.span_of_policy_parameter(field, entry.as_deref()))
+                    .and_then(|field| self.policy_parameter_span(field, entry.as_deref()))
                     .unwrap_or_else(|| replication.span());
                 Err(Diagnostic::unlabeled(problem, span))
             }
@@ -340,11 +341,7 @@ impl<'a> NamespaceContext<'a> {
 
     /// Where the scenario sets a parameter such as `r` in `replication.quorum = { r = 2 }`, or
     /// the key `entry` within it.
-    fn span_of_policy_parameter(
-        &self,
-        parameter: &str,
-        entry: Option<&str>,
-    ) -> Option<SourceRange> {
+    fn policy_parameter_span(&self, parameter: &str, entry: Option<&str>) -> Option<SourceRange> {
         let path = format!("namespace.{}.replication", quoted(self.name()));
         let policy = self.document.get(&path)?.as_table()?.iter().next()?;
         let value = policy.node.as_table()?.get(parameter)?;
@@ -359,12 +356,12 @@ impl<'a> NamespaceContext<'a> {
     /// Resolves the keys of the namespace. If the scenario sets no count, the count is the number
     /// of keys that the traces name.
     fn resolve_keys(&self, errors: &mut Vec<Diagnostic>) -> Keys {
-        let written = &self.spec().keys;
-        let mut keys = written.get_ref().clone();
+        let spec = &self.spec().keys;
+        let mut keys = spec.get_ref().clone();
         if !keys.has_explicit_count() {
             match keys.clone().with_count(self.trace_keys.count()) {
-                Ok(counted) => keys = counted,
-                Err(problem) => errors.push(Diagnostic::from_problem(problem, written.span())),
+                Ok(counted_keys) => keys = counted_keys,
+                Err(problem) => errors.push(Diagnostic::from_input_error(problem, spec.span())),
             }
         }
         keys.with_sizes(self.trace_keys.sizes())
@@ -375,11 +372,11 @@ impl<'a> NamespaceContext<'a> {
     }
 
     /// Whether a request to the replicas can stay unanswered, even without `[fault.NAME]` tables.
-    fn replicas_may_not_answer(&self, placement: &Placement, policy: &Policy) -> bool {
+    fn replicas_may_not_respond(&self, placement: &Placement, policy: &Policy) -> bool {
         // A session token can make a read wait until a replica has a certain delete. If all
         // replicas have already forgotten that delete, the read waits forever.
         let has_tokens = self
-            .namespace_populations()
+            .namespace_client_groups()
             .any(|clients| clients.token.is_some());
         let may_wait_for_delete = has_tokens && policy.forgets_deletes();
 
@@ -394,8 +391,8 @@ impl<'a> NamespaceContext<'a> {
         if let Some(&timeout) = self.spec().timeout.value() {
             return Some(timeout);
         }
-        let is_needed = self.replicas_may_not_answer(placement, policy)
-            || self.faults.can_withhold_answers(self.index);
+        let is_needed = self.replicas_may_not_respond(placement, policy)
+            || self.faults.can_withhold_responses(self.index);
         is_needed.then_some(DEFAULT_TIMEOUT)
     }
 
@@ -404,7 +401,7 @@ impl<'a> NamespaceContext<'a> {
         let spec = self.spec();
         let upper_may_reject = upper.is_some_and(|upper| self.sites.any_bounded_queue(&upper.at));
         let may_fail_at_clients = self
-            .namespace_populations()
+            .namespace_client_groups()
             .any(|clients| clients.can_time_out() || self.sites.any_bounded_queue(&clients.at));
 
         spec.timeout.is_some()
@@ -412,7 +409,7 @@ impl<'a> NamespaceContext<'a> {
             || spec.quota.is_some()
             || matches!(spec.updates.value(), Some(UpdatesSpec::CompareAndSet(_)))
             || self.has_faults()
-            || self.replicas_may_not_answer(placement, policy)
+            || self.replicas_may_not_respond(placement, policy)
             || spec
                 .cache
                 .tiers()
@@ -475,7 +472,7 @@ mod tests {
     }
 
     #[test]
-    fn no_n_is_advised_for_a_sloppy_quorum_with_a_scope() {
+    fn scoped_sloppy_quorum_error_does_not_suggest_n() {
         for n in ["", "n = 2,"] {
             let quorum = format!("quorum = {{ {n} r = 1, w = 1, sloppy = true, scope = 'local' }}");
             assert_eq!(
@@ -486,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn no_empty_range_is_advised_for_a_single_replica() {
+    fn single_replica_errors_do_not_suggest_empty_range() {
         assert_eq!(
             errors("quorum = { r = 1, w = 1, sloppy = true }", 1),
             ["a sloppy quorum needs at least 2 replicas; add one, or remove `sloppy`"]
@@ -517,7 +514,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_of_bounds_advise_a_key_of_the_same_policy() {
+    fn bounds_error_suggests_key_from_same_policy() {
         let consensus = "consensus = { leader = 'site0', reads = 'local', bounds.versions = 0 }";
         assert_eq!(
             errors(consensus, 3),

@@ -6,9 +6,9 @@ use indexmap::IndexMap;
 
 use edgelag_base::dist::{Dist, DistSpec};
 use edgelag_base::limits::{LINKED_PAIRS, LINKS, LOCATIONS};
-use edgelag_base::{Duration, LocationIx, Problem, Spanned};
+use edgelag_base::{Duration, InputError, LocationIx, Spanned};
 use edgelag_model::network::{
-    GeoSpec, HubDistances, HubGraph, Leg, Network, PathEnd, Profile, RoundTrips, Route,
+    GeoSpec, HubDistances, HubGraph, Leg, LinkRule, Network, PathEnd, Profile, RoundTrips,
 };
 use edgelag_model::topology::{Location, enclosing_location, split_node_name};
 
@@ -20,11 +20,11 @@ use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 
 /// Round-trip time within one availability zone: 0.1 ms, from public measurements of 2026; see the
 /// guide, page Network.
-const RTT_WITHIN_A_LOCATION: Duration = Duration::from_nanos(100_000);
+const INTRA_ZONE_RTT: Duration = Duration::from_nanos(100_000);
 
 /// Round-trip time between two nodes of a location: the median between the availability zones of a
 /// region, from the same measurements.
-const RTT_BETWEEN_NODES: Duration = Duration::from_nanos(1_550_000);
+const INTER_ZONE_RTT: Duration = Duration::from_nanos(1_550_000);
 
 /// The network of a scenario that sets neither `rtt` nor `legs`.
 const DEFAULT_GEOGRAPHY: GeoSpec = GeoSpec {
@@ -58,7 +58,7 @@ struct CachedNetwork {
     network: Arc<Network>,
 }
 
-/// The locations between which a [`Route`] applies.
+/// The locations between which a [`LinkRule`] applies.
 #[derive(PartialEq)]
 struct RouteEnds {
     from: Option<Vec<LocationIx>>,
@@ -66,7 +66,7 @@ struct RouteEnds {
 }
 
 impl RouteEnds {
-    fn new(route: &Route) -> RouteEnds {
+    fn new(route: &LinkRule) -> RouteEnds {
         RouteEnds {
             from: route.from.clone(),
             to: route.to.clone(),
@@ -112,7 +112,7 @@ impl NetworkCache {
         let network = match builder.build(files) {
             Ok(network) => Arc::new(network),
             Err(problem) => {
-                errors.push(Diagnostic::from_problem(problem, span_of_rtt(spec)));
+                errors.push(Diagnostic::from_input_error(problem, rtt_span(spec)));
                 return None;
             }
         };
@@ -128,7 +128,7 @@ impl NetworkCache {
 }
 
 /// Where the scenario sets `network.rtt`.
-fn span_of_rtt(spec: &NetworkSpec) -> SourceRange {
+fn rtt_span(spec: &NetworkSpec) -> SourceRange {
     spec.rtt.as_ref().map_or(NO_SPAN, Spanned::span)
 }
 
@@ -138,11 +138,11 @@ fn resolve_routes(
     spec: &NetworkSpec,
     locations: &mut LocationTable,
     errors: &mut Vec<Diagnostic>,
-) -> Vec<Route> {
+) -> Vec<LinkRule> {
     let mut routes = Vec::new();
     if let Some(legs) = &spec.legs {
         // A route without ends matches all pairs of locations.
-        routes.push(Route {
+        routes.push(LinkRule {
             from: None,
             to: None,
             legs: legs.clone().into_legs(),
@@ -157,7 +157,7 @@ fn resolve_routes(
             .to
             .as_ref()
             .map(|names| locations.resolve(names, errors));
-        routes.push(Route {
+        routes.push(LinkRule {
             from,
             to,
             legs: link.legs.get_ref().clone().into_legs(),
@@ -165,7 +165,7 @@ fn resolve_routes(
     }
 
     let mut pairs = 0;
-    for Route { from, to, .. } in &routes {
+    for LinkRule { from, to, .. } in &routes {
         let origins = from.as_ref().map_or(locations.count(), Vec::len);
         let destinations = to.as_ref().map_or(locations.count(), Vec::len);
         pairs += origins * destinations;
@@ -191,8 +191,8 @@ fn resolve_routes(
 /// Returns routes on which requests between a location and its first node take no time.
 ///
 /// Clients run in that node's zone, and reach it as quickly as they would a lone replica.
-fn routes_to_nodes(locations: &[Location]) -> Vec<Route> {
-    let instant = |from, to| Route {
+fn routes_to_nodes(locations: &[Location]) -> Vec<LinkRule> {
+    let instant = |from, to| LinkRule {
         from: Some(from),
         to: Some(to),
         legs: Leg::ALL.map(|leg| {
@@ -218,11 +218,11 @@ struct NetworkBuilder<'a> {
     spec: &'a NetworkSpec,
     names: &'a LocationTable<'a>,
     locations: &'a [Location],
-    routes: Vec<Route>,
+    routes: Vec<LinkRule>,
 }
 
 impl NetworkBuilder<'_> {
-    fn build(self, files: &Files) -> Result<Network, Problem> {
+    fn build(self, files: &Files) -> Result<Network, InputError> {
         match self.spec.rtt.value() {
             // `network.legs` sets the delays itself, so nothing is added for the distance.
             None if self.spec.legs.is_some() => Ok(self.build_constant(Duration::ZERO)),
@@ -231,7 +231,7 @@ impl NetworkBuilder<'_> {
             Some(RttSpec::Geo(geography)) => self.build_geographic(*geography),
             Some(RttSpec::Matrix(path)) => self.build_from_table(read_matrix(path, files)?, path),
             Some(RttSpec::Between(pairs)) => {
-                self.build_from_table(table_of_pairs(pairs), "network.rtt.between")
+                self.build_from_table(table_from_pairs(pairs), "network.rtt.between")
             }
         }
     }
@@ -240,7 +240,7 @@ impl NetworkBuilder<'_> {
         let between = |a, b| match relation(self.locations, a, b) {
             Relation::SameZone => Duration::ZERO,
             // Nodes are never farther apart than locations.
-            Relation::Siblings => rtt.min(RTT_BETWEEN_NODES),
+            Relation::Siblings => rtt.min(INTER_ZONE_RTT),
             Relation::Remote => rtt,
         };
         Network::new(
@@ -251,12 +251,12 @@ impl NetworkBuilder<'_> {
         )
     }
 
-    fn build_geographic(self, geography: GeoSpec) -> Result<Network, Problem> {
-        if let Some(names) = names_without_coordinates(self.locations_without_nodes()) {
+    fn build_geographic(self, geography: GeoSpec) -> Result<Network, InputError> {
+        if let Some(names) = names_without_coordinates(self.top_level_locations()) {
             let message = format!("a geographic network needs the coordinates of {names}");
             let help = "set { latitude = …, longitude = … } under [locations.own], or set the \
                         delays with network.rtt.constant, network.rtt.matrix or network.legs";
-            return Err(Problem::new(message).help(help));
+            return Err(InputError::new(message).help(help));
         }
 
         let world = HubGraph::world();
@@ -281,7 +281,7 @@ impl NetworkBuilder<'_> {
 
     /// Builds a network from a table of round-trip times. `source` is the name of the table in
     /// messages.
-    fn build_from_table(self, table: RoundTrips, source: &str) -> Result<Network, Problem> {
+    fn build_from_table(self, table: RoundTrips, source: &str) -> Result<Network, InputError> {
         let table = &table.renamed(|name| self.names.canonical_name(name));
         self.check_all_pairs(table, source)?;
 
@@ -290,7 +290,7 @@ impl NetworkBuilder<'_> {
         routes.extend(self.routes);
 
         let between = |a: LocationIx, b: LocationIx| {
-            let Some(rtt) = look_up(table, self.locations, a, b) else {
+            let Some(rtt) = lookup_rtt(table, self.locations, a, b) else {
                 let rtt = relation(self.locations, a, b).local_round_trip();
                 return rtt.expect("the table has all pairs of different locations");
             };
@@ -304,15 +304,15 @@ impl NetworkBuilder<'_> {
         ))
     }
 
-    fn locations_without_nodes(&self) -> impl Iterator<Item = &Location> {
+    fn top_level_locations(&self) -> impl Iterator<Item = &Location> {
         self.locations.iter().filter(|location| !location.is_node())
     }
 
     /// Checks that the table has each pair of different locations.
-    fn check_all_pairs(&self, table: &RoundTrips, source: &str) -> Result<(), Problem> {
+    fn check_all_pairs(&self, table: &RoundTrips, source: &str) -> Result<(), InputError> {
         let mut missing = Vec::new();
-        for (position, later) in self.locations_without_nodes().enumerate() {
-            for earlier in self.locations_without_nodes().take(position) {
+        for (position, later) in self.top_level_locations().enumerate() {
+            for earlier in self.top_level_locations().take(position) {
                 if table.between(&later.name, &earlier.name).is_none() {
                     missing.push((&earlier.name, &later.name));
                 }
@@ -324,7 +324,7 @@ impl NetworkBuilder<'_> {
         };
         let message = format!("`{source}` has no round-trip time between `{a}` and `{b}`");
         let help = format!("{} of the required pairs are missing", missing.len());
-        Err(Problem::new(message).help(help))
+        Err(InputError::new(message).help(help))
     }
 
     /// Builds a route for each pair of locations whose round-trip time is a distribution. The delay
@@ -333,12 +333,12 @@ impl NetworkBuilder<'_> {
         &self,
         table: &RoundTrips,
         source: &str,
-    ) -> Result<Vec<Route>, Problem> {
+    ) -> Result<Vec<LinkRule>, InputError> {
         let mut routes = Vec::new();
         let all = (0..self.locations.len()).map(LocationIx::from_position);
         for from in all.clone() {
             for to in all.clone() {
-                let Some(rtt) = look_up(table, self.locations, from, to) else {
+                let Some(rtt) = lookup_rtt(table, self.locations, from, to) else {
                     continue;
                 };
                 if rtt.as_constant().is_some() {
@@ -350,10 +350,10 @@ impl NetworkBuilder<'_> {
                         "`{source}` has percentiles for more than {MAX_VARYING_PAIRS} pairs of \
                          locations"
                     );
-                    return Err(Problem::new(message).help("keep only the medians"));
+                    return Err(InputError::new(message).help("keep only the medians"));
                 }
                 let one_way = rtt.halved();
-                routes.push(Route {
+                routes.push(LinkRule {
                     from: Some(vec![from]),
                     to: Some(vec![to]),
                     legs: std::array::from_fn(|_| Some(one_way.clone())),
@@ -379,8 +379,8 @@ impl Relation {
     /// The default round-trip time within a location; `None` between locations.
     fn local_round_trip(self) -> Option<Duration> {
         match self {
-            Relation::SameZone => Some(RTT_WITHIN_A_LOCATION),
-            Relation::Siblings => Some(RTT_BETWEEN_NODES),
+            Relation::SameZone => Some(INTRA_ZONE_RTT),
+            Relation::Siblings => Some(INTER_ZONE_RTT),
             Relation::Remote => None,
         }
     }
@@ -402,7 +402,7 @@ fn relation(locations: &[Location], a: LocationIx, b: LocationIx) -> Relation {
 }
 
 /// The table's round-trip time for two locations or nodes. A node has the entries of its location.
-fn look_up<'t>(
+fn lookup_rtt<'t>(
     table: &'t RoundTrips,
     locations: &[Location],
     from: LocationIx,
@@ -433,14 +433,14 @@ fn path_end(location: &Location) -> Option<PathEnd> {
     })
 }
 
-fn read_matrix(path: &str, files: &Files) -> Result<RoundTrips, Problem> {
+fn read_matrix(path: &str, files: &Files) -> Result<RoundTrips, InputError> {
     let bytes = files(path)
         .and_then(|file| file.read_all().map_err(|error| error.to_string()))
-        .map_err(|reason| Problem::new(format!("cannot read `{path}`: {reason}")))?;
-    RoundTrips::from_csv(&bytes).map_err(|reason| Problem::new(format!("`{path}`: {reason}")))
+        .map_err(|reason| InputError::new(format!("cannot read `{path}`: {reason}")))?;
+    RoundTrips::from_csv(&bytes).map_err(|reason| InputError::new(format!("`{path}`: {reason}")))
 }
 
-fn table_of_pairs(between: &IndexMap<String, IndexMap<String, Dist<Duration>>>) -> RoundTrips {
+fn table_from_pairs(between: &IndexMap<String, IndexMap<String, Dist<Duration>>>) -> RoundTrips {
     let mut pairs = Vec::new();
     for (from, destinations) in between {
         for (to, rtt) in destinations {
@@ -477,12 +477,12 @@ mod tests {
     }
 
     #[test]
-    fn each_case_of_a_sweep_has_the_network_that_it_has_alone() {
-        let mut alone = networks("namespace.kv.replicas = ['FRA']");
-        alone.extend(networks("namespace.kv.replicas = ['FRA', 'IAD']"));
-        assert_ne!(alone[0], alone[1]);
+    fn sweep_networks_match_standalone_networks() {
+        let mut standalone_networks = networks("namespace.kv.replicas = ['FRA']");
+        standalone_networks.extend(networks("namespace.kv.replicas = ['FRA', 'IAD']"));
+        assert_ne!(standalone_networks[0], standalone_networks[1]);
 
-        let swept = networks("sweep.'namespace.kv.replicas' = [['FRA'], ['FRA', 'IAD']]");
-        assert_eq!(swept, alone);
+        let sweep_networks = networks("sweep.'namespace.kv.replicas' = [['FRA'], ['FRA', 'IAD']]");
+        assert_eq!(sweep_networks, standalone_networks);
     }
 }

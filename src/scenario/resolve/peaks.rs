@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use edgelag_base::limits::PEAK_STREAMS;
-use edgelag_base::{Problem, Time};
-use edgelag_model::case::{Population, Stream};
+use edgelag_base::{InputError, Time};
+use edgelag_model::case::{ClientGroup, TrafficStream};
 use edgelag_model::workload::Peak;
 
 use crate::check::names::check_table_names;
@@ -14,7 +14,7 @@ use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
 
 /// A peak, and where the scenario names it.
-struct WrittenPeak {
+struct SpannedPeak {
     peak: Peak,
     span: SourceRange,
 }
@@ -23,42 +23,42 @@ struct WrittenPeak {
 /// location.
 pub(super) fn resolve_peaks(
     file: &ScenarioFile,
-    populations: &mut [Population],
+    client_groups: &mut [ClientGroup],
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<Peak> {
     check_table_names(file.peak.keys(), errors);
     let duration = file.end_time();
 
-    let mut written = Vec::new();
+    let mut spanned_peaks = Vec::new();
     for (name, spec) in &file.peak {
         let span = name.span();
         match resolve_peak(name.get_ref(), spec, file) {
-            Ok(peak) => written.push(WrittenPeak { peak, span }),
-            Err(problem) => errors.push(Diagnostic::from_problem(problem, span)),
+            Ok(peak) => spanned_peaks.push(SpannedPeak { peak, span }),
+            Err(problem) => errors.push(Diagnostic::from_input_error(problem, span)),
         }
     }
-    written.sort_by_key(|written| written.peak.from);
-    check_overlaps(&written, errors);
+    spanned_peaks.sort_by_key(|entry| entry.peak.from);
+    check_overlaps(&spanned_peaks, errors);
 
-    let Some(first) = written.first() else {
+    let Some(first) = spanned_peaks.first() else {
         return Vec::new();
     };
-    if let Err(problem) = check_clients(file, populations, written.len()) {
-        errors.push(Diagnostic::from_problem(problem, first.span.clone()));
+    if let Err(problem) = check_clients(file, client_groups, spanned_peaks.len()) {
+        errors.push(Diagnostic::from_input_error(problem, first.span.clone()));
         return Vec::new();
     }
 
-    let peaks: Vec<Peak> = written.into_iter().map(|written| written.peak).collect();
+    let peaks: Vec<Peak> = spanned_peaks.into_iter().map(|entry| entry.peak).collect();
     for peak in &peaks {
         let peak = Arc::new(peak.clone());
-        for population in &mut *populations {
-            add_streams(population, &peak, duration);
+        for client_group in &mut *client_groups {
+            add_streams(client_group, &peak, duration);
         }
     }
     peaks
 }
 
-fn resolve_peak(name: &str, spec: &PeakSpec, file: &ScenarioFile) -> Result<Peak, Problem> {
+fn resolve_peak(name: &str, spec: &PeakSpec, file: &ScenarioFile) -> Result<Peak, InputError> {
     let PeakSpec {
         start,
         lasting,
@@ -71,7 +71,7 @@ fn resolve_peak(name: &str, spec: &PeakSpec, file: &ScenarioFile) -> Result<Peak
 }
 
 /// Reports peaks that start before the previous one has ended. `peaks` are in order of time.
-fn check_overlaps(peaks: &[WrittenPeak], errors: &mut Vec<Diagnostic>) {
+fn check_overlaps(peaks: &[SpannedPeak], errors: &mut Vec<Diagnostic>) {
     for [earlier, later] in peaks.array_windows() {
         if later.peak.from < earlier.peak.until {
             let message = format!(
@@ -88,9 +88,9 @@ fn check_overlaps(peaks: &[WrittenPeak], errors: &mut Vec<Diagnostic>) {
 /// Checks that the peaks apply to some clients, but not to too many.
 fn check_clients(
     file: &ScenarioFile,
-    populations: &[Population],
+    client_groups: &[ClientGroup],
     peak_count: usize,
-) -> Result<(), Problem> {
+) -> Result<(), InputError> {
     let has_only_schedules = |spec: &ClientSpec| {
         spec.arrivals.is_none() && spec.total_rates().all(|rate| rate.interval().is_some())
     };
@@ -98,37 +98,37 @@ fn check_clients(
     if specs.all(|spec| spec.is_closed_loop() || spec.trace.is_some() || has_only_schedules(spec)) {
         let message = "the peak has no effect: closed loops, schedules, and traces have no rate";
         let help = "give clients a rate, such as reads = \"100/s\", or remove the peak";
-        return Err(Problem::new(message).help(help));
+        return Err(InputError::new(message).help(help));
     }
 
-    let locations: usize = populations.iter().map(|clients| clients.at.len()).sum();
+    let locations: usize = client_groups.iter().map(|clients| clients.at.len()).sum();
     let pairs = peak_count * locations;
     if pairs > PEAK_STREAMS {
         let message = format!(
             "{peak_count} peaks with {locations} client locations make {pairs} pairs; the limit is \
              {PEAK_STREAMS}"
         );
-        return Err(Problem::new(message).help("use fewer peaks, clients or locations"));
+        return Err(InputError::new(message).help("use fewer peaks, clients or locations"));
     }
     Ok(())
 }
 
 /// Adds a stream with the operations of the peak for each regular stream of a population.
-fn add_streams(population: &mut Population, peak: &Arc<Peak>, duration: Time) {
+fn add_streams(client_group: &mut ClientGroup, peak: &Arc<Peak>, duration: Time) {
     let mut added = Vec::new();
-    for regular in &population.streams {
+    for regular in &client_group.streams {
         if regular.is_regular()
-            && let Some(process) = regular.process.added_by(peak)
+            && let Some(process) = regular.process.extra_arrivals(peak)
         {
-            let mut stream = Stream::new(regular.location, process, regular.mix, duration);
+            let mut stream = TrafficStream::new(regular.location, process, regular.mix, duration);
             stream.peak = Some(peak.name.clone());
             // An arrival can request several keys, each of which counts.
-            let arrivals = regular.process.per_second(duration);
+            let arrivals = regular.process.mean_rate(duration);
             if arrivals > 0.0 {
                 stream.per_second *= regular.per_second / arrivals;
             }
             added.push(stream);
         }
     }
-    population.streams.extend(added);
+    client_group.streams.extend(added);
 }

@@ -4,9 +4,9 @@ use edgelag_base::Spanned;
 use edgelag_base::dist::Dist;
 use edgelag_model::case::Case;
 use edgelag_model::workload::ArrivalsSpec;
-use edgelag_plan::{IncidentTimes, Refusal, RunOptions, RunPlan, Sampling};
+use edgelag_plan::{IncidentTimes, PlanError, RunOptions, RunPlan, Sampling};
 
-use crate::check::sample_advice::{is_off, refusal};
+use crate::check::sample_advice::{cannot_sample_error, is_sampling_off};
 use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document};
@@ -27,17 +27,17 @@ pub(super) fn plan_run(
         sampling: sampling(file, document)?,
         trials: file.trials.value().copied(),
         effort: file.effort.value().copied().unwrap_or(1.0),
-        is_self_sized,
+        is_auto_sized: is_self_sized,
     };
 
-    let traffic = document.span_of("client");
+    let traffic = document.span_at("client");
     RunPlan::new(case, options).map_err(|reason| match reason {
-        Refusal::CannotSample(obstacle) => refusal(
-            &obstacle,
+        PlanError::CannotSample(blocker) => cannot_sample_error(
+            &blocker,
             file.sample.as_ref().map_or(traffic, Spanned::span),
             document,
         ),
-        Refusal::OverBudget { needed_effort } => Diagnostic::new_with_help(
+        PlanError::OverBudget { needed_effort } => Diagnostic::new_with_help(
             OVER_BUDGET,
             traffic,
             format!("allow more time with --effort {needed_effort}"),
@@ -46,17 +46,17 @@ pub(super) fn plan_run(
 }
 
 fn sampling(file: &ScenarioFile, document: &Document) -> Result<Sampling, Diagnostic> {
-    let wanted = match &file.sample {
-        Some(wanted) => wanted,
-        None if is_off(document) => return Ok(Sampling::Off),
+    let sample = match &file.sample {
+        Some(sample) => sample,
+        None if is_sampling_off(document) => return Ok(Sampling::Off),
         None => return Ok(Sampling::Automatic),
     };
 
-    let operations = *wanted.get_ref();
+    let operations = *sample.get_ref();
     if operations < MIN_OPERATIONS {
         return Err(Diagnostic::new_with_help(
             format!("`sample` is {operations}; it must be at least {MIN_OPERATIONS}"),
-            wanted.span(),
+            sample.span(),
             "it is the number of operations that a trial simulates; \"off\" simulates all",
         ));
     }

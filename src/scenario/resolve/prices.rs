@@ -16,7 +16,7 @@ pub(super) fn resolve_price(
     let mut list = None;
     if let Some(name) = &spec.get_ref().list {
         match find_price_list(name) {
-            Ok(found) => list = Some(found),
+            Ok(price_list) => list = Some(price_list),
             Err(error) => {
                 errors.push(error);
                 return None;
@@ -27,7 +27,7 @@ pub(super) fn resolve_price(
     let mut price = spec
         .get_ref()
         .with_defaults_from(list.map(|list| &list.price));
-    if price.parts.is_empty() {
+    if price.items.is_empty() {
         errors.push(Diagnostic::new_with_help(
             "`price` sets no prices",
             spec.span(),
@@ -50,11 +50,11 @@ fn find_price_list(name: &Spanned<String>) -> Result<&'static PriceList, Diagnos
         return Ok(list);
     }
 
-    let known: Vec<&String> = lists.keys().collect();
+    let names: Vec<&String> = lists.keys().collect();
     Err(Diagnostic::new_with_help(
         format!("unknown price list `{}`", name.get_ref().escape_debug()),
         name.span(),
-        suggestion(name.get_ref(), &known, "price lists"),
+        suggestion(name.get_ref(), &names, "price lists"),
     ))
 }
 
@@ -86,7 +86,7 @@ fn replica_factors(list: &PriceList, replicas: &[&Location]) -> Vec<f64> {
 
 /// Reports the keys of a price that do not apply to its item.
 fn check_unused_keys(price: &Price, spec: &Spanned<PriceSpec>, errors: &mut Vec<Diagnostic>) {
-    for (item, tariff) in &price.parts {
+    for (item, tariff) in &price.items {
         let has_units = matches!(
             item,
             CostItem::OriginRequests | CostItem::Writes | CostItem::Deletes

@@ -33,11 +33,11 @@ pub(super) fn resolve_replicas(
             errors.push(Diagnostic::new_with_help(message, name.span(), help));
         } else if locations.is_group(text) && !locations.is_territory(text) {
             for location in locations.resolve_name_or_group(name, errors) {
-                counts.entry(location).or_default().of_group = count;
+                counts.entry(location).or_default().from_group = count;
             }
         } else {
             match locations.resolve_single(text, name.span()) {
-                Ok(location) => counts.entry(location).or_default().add_own(count),
+                Ok(location) => counts.entry(location).or_default().add_explicit(count),
                 Err(error) => errors.push(error),
             }
         }
@@ -57,16 +57,16 @@ pub(super) fn resolve_replicas(
 #[derive(Default)]
 struct Count {
     /// The sum of the entries that name the location itself.
-    own: Option<u32>,
-    of_group: u32,
+    explicit: Option<u32>,
+    from_group: u32,
 }
 
 impl Count {
-    fn add_own(&mut self, count: u32) {
-        self.own = Some(self.own.unwrap_or(0).saturating_add(count));
+    fn add_explicit(&mut self, count: u32) {
+        self.explicit = Some(self.explicit.unwrap_or(0).saturating_add(count));
     }
 
     fn total(&self) -> u32 {
-        self.own.unwrap_or(self.of_group)
+        self.explicit.unwrap_or(self.from_group)
     }
 }

@@ -89,7 +89,7 @@ fn empty_if_all_none<T>(by_location: Vec<Option<T>>) -> Vec<Option<T>> {
 }
 
 /// Whether the `at` of a table contains a group of locations, such as `edges`.
-fn names_group(spec: &SiteSpec, locations: &LocationTable) -> bool {
+fn has_location_group(spec: &SiteSpec, locations: &LocationTable) -> bool {
     let names = spec.at.get_ref().list(spec.at.span());
     names.iter().any(|name| locations.is_group(name.get_ref()))
 }
@@ -117,7 +117,7 @@ fn resolve_used_locations(
     // If resolving has already reported an error for these names, a second one would be noise.
     if let Some(&first_unused) = unused.first()
         && errors.len() == errors_before
-        && (used.is_empty() || !names_group(spec, locations))
+        && (used.is_empty() || !has_location_group(spec, locations))
     {
         let message = format!(
             "`{}` has no clients, replicas or caches, so this table has no effect",

@@ -8,7 +8,7 @@ pub(super) enum Split {
     /// They apply at each of this many locations.
     PerLocation(usize),
     /// They are totals, of which the locations get these shares. The shares add up to 1.
-    Shares(Vec<f64>),
+    Fractions(Vec<f64>),
 }
 
 impl Split {
@@ -16,16 +16,16 @@ impl Split {
     pub(super) fn new(
         spec: &ClientSpec,
         location_count: usize,
-        shares: Option<Vec<f64>>,
+        fractions: Option<Vec<f64>>,
         errors: &mut Vec<Diagnostic>,
     ) -> Split {
         if !spec.is_per_location() {
-            let equal_shares = || vec![1.0 / location_count as f64; location_count];
-            return Split::Shares(shares.unwrap_or_else(equal_shares));
+            let equal_fractions = || vec![1.0 / location_count as f64; location_count];
+            return Split::Fractions(fractions.unwrap_or_else(equal_fractions));
         }
 
         if let Some(per_location) = &spec.per_location
-            && shares.is_some()
+            && fractions.is_some()
         {
             errors.push(Diagnostic::new_with_help(
                 "`per_location` gives all locations the same traffic, but these have weights",
@@ -40,7 +40,7 @@ impl Split {
     pub(super) fn rate_factors(&self) -> Vec<f64> {
         match self {
             Split::PerLocation(locations) => vec![1.0; *locations],
-            Split::Shares(shares) => shares.clone(),
+            Split::Fractions(fractions) => fractions.clone(),
         }
     }
 
@@ -48,7 +48,7 @@ impl Split {
     pub(super) fn counts(&self, count: u32) -> Vec<u32> {
         match self {
             Split::PerLocation(locations) => vec![count; *locations],
-            Split::Shares(shares) => apportion(count, shares),
+            Split::Fractions(fractions) => apportion(count, fractions),
         }
     }
 
@@ -62,20 +62,22 @@ impl Split {
     pub(super) fn min_nonzero_count(&self) -> u32 {
         match self {
             Split::PerLocation(_) => 1,
-            Split::Shares(shares) => shares.len() as u32,
+            Split::Fractions(fractions) => fractions.len() as u32,
         }
     }
 }
 
 /// Divides `total` in proportion to `shares`, by the largest remainder method. Ties go to the first.
-fn apportion(total: u32, shares: &[f64]) -> Vec<u32> {
-    let quota = |index: usize| f64::from(total) * shares[index];
-    let mut parts: Vec<u32> = (0..shares.len()).map(|index| quota(index) as u32).collect();
-    let left_over = total - parts.iter().sum::<u32>();
+fn apportion(total: u32, fractions: &[f64]) -> Vec<u32> {
+    let quota = |index: usize| f64::from(total) * fractions[index];
+    let mut parts: Vec<u32> = (0..fractions.len())
+        .map(|index| quota(index) as u32)
+        .collect();
+    let leftover = total - parts.iter().sum::<u32>();
 
-    let mut by_remainder: Vec<usize> = (0..shares.len()).collect();
+    let mut by_remainder: Vec<usize> = (0..fractions.len()).collect();
     by_remainder.sort_by(|&a, &b| quota(b).fract().total_cmp(&quota(a).fract()));
-    for index in by_remainder.into_iter().take(left_over as usize) {
+    for index in by_remainder.into_iter().take(leftover as usize) {
         parts[index] += 1;
     }
     parts
@@ -86,17 +88,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_largest_remainders_get_what_is_left_over() {
+    fn leftover_goes_to_largest_remainders() {
         assert_eq!(apportion(10, &[1.0 / 3.0; 3]), [4, 3, 3]);
         assert_eq!(apportion(10, &[0.14, 0.0, 0.38, 0.48]), [1, 0, 4, 5]);
     }
 
     #[test]
-    fn the_parts_add_up_to_the_total() {
+    fn parts_sum_to_total() {
         for locations in 1..60 {
-            let shares = vec![1.0 / f64::from(locations); locations as usize];
+            let fractions = vec![1.0 / f64::from(locations); locations as usize];
             for total in (0..200).chain([u32::MAX]) {
-                let parts = apportion(total, &shares);
+                let parts = apportion(total, &fractions);
                 assert_eq!(parts.iter().sum::<u32>(), total);
                 assert!(parts.iter().all(|part| part - total / locations <= 1));
             }

@@ -45,11 +45,11 @@ impl ServerSettings {
 
     /// The settings of a namespace's own servers at a location whose sites set `site`.
     fn at_site(&self, role: ServerRole, site: &ServerSettings) -> ServerSettings {
-        let service = ServiceTimes::from_fn(|kind| match site.service.of(kind) {
+        let service = ServiceTimes::from_fn(|kind| match site.service.get(kind) {
             _ if !role.kinds().contains(&kind) => None,
             Some(_) if site.is_shared() => None,
             Some(time) => Some(time),
-            None => self.service.of(kind),
+            None => self.service.get(kind),
         });
 
         let counts = if role == ServerRole::Replicas && !site.is_shared() {
@@ -68,7 +68,7 @@ impl ServerSettings {
             concurrency: self.concurrency,
             service: self.service.clone(),
             mean_service: ServiceKind::ALL.map(|kind| {
-                let mean_nanos = self.service.of(kind)?.mean();
+                let mean_nanos = self.service.get(kind)?.mean();
                 Some(mean_nanos / 1e9)
             }),
             // Without a limit on the servers, nothing waits.
@@ -205,19 +205,19 @@ impl StationBuilder<'_> {
     ) -> Vec<(ServiceKind, StationIx)> {
         // Links and faults can add locations after the sites are resolved, but those host nothing.
         let site = &self.sites[at];
-        let own = settings.at_site(role, site);
-        let mut own_station = None;
+        let dedicated_settings = settings.at_site(role, site);
+        let mut dedicated_station = None;
 
-        let mut assigned = Vec::new();
+        let mut assignments = Vec::new();
         for kind in role.kinds() {
-            let (station, settings, owner) = if own.service.of(kind).is_some() {
+            let (station, settings, owner) = if dedicated_settings.service.get(kind).is_some() {
                 (
-                    &mut own_station,
-                    &own,
+                    &mut dedicated_station,
+                    &dedicated_settings,
                     StationOwner::Namespace(namespace, role),
                 )
-            } else if site.service.of(kind).is_some() {
-                (&mut self.shared[at], site, StationOwner::Site)
+            } else if site.service.get(kind).is_some() {
+                (&mut self.shared[at], site, StationOwner::Location)
             } else {
                 continue;
             };
@@ -226,9 +226,9 @@ impl StationBuilder<'_> {
                 self.stations.push(settings.to_station(at, owner));
                 StationIx::from_position(self.stations.len() - 1)
             });
-            assigned.push((kind, station));
+            assignments.push((kind, station));
         }
-        assigned
+        assignments
     }
 }
 
@@ -282,7 +282,7 @@ pub(super) fn check_machines(case: &Case, file: &ScenarioFile, errors: &mut Vec<
             .at
             .iter()
             .map(|&at| case.replica_stations(namespace, at));
-        let is_shared = |station: StationIx| case.stations[station].owner == StationOwner::Site;
+        let is_shared = |station: StationIx| case.stations[station].owner == StationOwner::Location;
         let (message, help) = if stations.clone().flatten().any(is_shared) {
             (
                 "`machines` can't split a site's shared capacity",
@@ -339,52 +339,52 @@ pub(super) fn check_stations(
     site_locations: &[Vec<LocationIx>],
     errors: &mut Vec<Diagnostic>,
 ) {
-    let mut own = vec![[Effect::None; ServerRole::ALL.len()]; case.namespaces.len()];
-    let mut of_sites = vec![Effect::None; case.locations.len()];
+    let mut namespace_effects = vec![[Effect::None; ServerRole::ALL.len()]; case.namespaces.len()];
+    let mut site_effects = vec![Effect::None; case.locations.len()];
     for station in &case.stations {
         let effect = match station.concurrency {
             Some(_) => Effect::Queues,
-            None => Effect::TakesTime,
+            None => Effect::Delays,
         };
         if let StationOwner::Namespace(index, role) = station.owner {
-            let own = &mut own[index][role as usize];
-            *own = effect.max(*own);
+            let role_effect = &mut namespace_effects[index][role as usize];
+            *role_effect = effect.max(*role_effect);
             if role != ServerRole::Replicas {
                 continue;
             }
         }
-        of_sites[station.at] = effect.max(of_sites[station.at]);
+        site_effects[station.at] = effect.max(site_effects[station.at]);
     }
 
     for index in file.namespace_indices() {
         for role in ServerRole::ALL {
             let keys = ServerKeys::new(file.namespace_at(index), role);
             // Keys that fit together are valid even if sites override them everywhere.
-            let written = match (&keys.service_span, keys.concurrency) {
+            let configured_effect = match (&keys.service_span, keys.concurrency) {
                 (Some(_), Some(_)) => Effect::Queues,
-                (Some(_), None) => Effect::TakesTime,
+                (Some(_), None) => Effect::Delays,
                 (None, _) => Effect::None,
             };
-            let effect = written.max(own[index][role as usize]);
+            let effect = configured_effect.max(namespace_effects[index][role as usize]);
             errors.extend(effect.error(keys.concurrency, keys.queue));
         }
     }
 
-    let hosted = ServerRole::ALL.map(|role| case.namespaces_by_host(role));
+    let namespaces_by_host = ServerRole::ALL.map(|role| case.namespaces_by_host(role));
     for (site, locations) in file.site.values().zip(site_locations) {
         let occurs = |kind| {
             ServerRole::ALL.into_iter().any(|role| {
-                let is_host = |&at: &LocationIx| !hosted[role as usize][at].is_empty();
+                let is_host = |&at: &LocationIx| !namespaces_by_host[role as usize][at].is_empty();
                 role.kinds().contains(&kind) && locations.iter().any(is_host)
             })
         };
-        let unused = unused_service_errors(site, occurs);
-        if unused.is_empty() {
-            let effect = locations.iter().map(|&at| of_sites[at]).max();
+        let service_errors = unused_service_errors(site, occurs);
+        if service_errors.is_empty() {
+            let effect = locations.iter().map(|&at| site_effects[at]).max();
             let effect = effect.unwrap_or(Effect::None);
             errors.extend(effect.error(site.concurrency.as_ref(), site.queue.as_ref()));
         }
-        errors.extend(unused);
+        errors.extend(service_errors);
     }
 }
 
@@ -392,7 +392,7 @@ pub(super) fn check_stations(
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Effect {
     None,
-    TakesTime,
+    Delays,
     Queues,
 }
 
@@ -414,7 +414,7 @@ impl Effect {
                 "`queue` has no effect without `concurrency` and `service`",
                 "add both, such as concurrency = 100 and service = \"4ms\"",
             ),
-            (Effect::TakesTime, None, Some(queue)) => (
+            (Effect::Delays, None, Some(queue)) => (
                 queue,
                 "`queue` has no effect without `concurrency`",
                 "add the number of concurrent requests, such as concurrency = 100",
@@ -445,7 +445,7 @@ fn unused_service_errors(site: &SiteSpec, occurs: impl Fn(ServiceKind) -> bool) 
                 ServiceKind::Hit | ServiceKind::Fill => "cache",
                 ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite => "replica",
             };
-            if times.of(kind).is_some() && !occurs(kind) {
+            if times.get(kind).is_some() && !occurs(kind) {
                 messages.push(format!(
                     "`service.{}` has no effect: these locations have no {missing}",
                     kind.name()

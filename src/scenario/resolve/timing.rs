@@ -1,6 +1,6 @@
 //! When a fault, a peak or a flash crowd starts.
 
-use edgelag_base::{Duration, Problem, Spanned, Time};
+use edgelag_base::{Duration, InputError, Spanned, Time};
 use edgelag_model::case::Case;
 use edgelag_plan::worst_midpoint;
 
@@ -14,11 +14,11 @@ pub(super) fn resolve_start(
     start: Option<Duration>,
     length: Duration,
     file: &ScenarioFile,
-) -> Result<Duration, Problem> {
+) -> Result<Duration, InputError> {
     let duration = file.end_time();
     if let Some(start) = start {
         if Time::ZERO + start >= duration {
-            let problem = Problem::new(format!(
+            let problem = InputError::new(format!(
                 "`start` is {start}, which is after the end of the trial"
             ));
             return Err(problem.help("set an earlier `start`, or a longer `duration`"));
@@ -31,10 +31,10 @@ pub(super) fn resolve_start(
         let measured = duration.since(file.warmup_time());
         let message =
             format!("`for` is {length}, which leaves no baseline: only {measured} are measured");
-        let enough = earliest_end.since(Time::ZERO) + length + length;
-        return Err(
-            Problem::new(message).help(format!("set duration = \"{enough}\", or set `start`"))
-        );
+        let suggested_duration = earliest_end.since(Time::ZERO) + length + length;
+        return Err(InputError::new(message).help(format!(
+            "set duration = \"{suggested_duration}\", or set `start`"
+        )));
     }
     Ok(file.warmup.unwrap_or_default() + duration.since(earliest_end).half())
 }

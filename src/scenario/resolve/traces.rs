@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use edgelag_base::{LocationIx, NamespaceIx, Spanned};
-use edgelag_model::case::{Case, Population};
-use edgelag_model::topology::names_of;
+use edgelag_model::case::{Case, ClientGroup};
+use edgelag_model::topology::names_for;
 use edgelag_model::workload::{TraceKeys, TraceReader, TraceSpec};
 
 use crate::resolve::change_streams::original_source;
@@ -44,7 +44,7 @@ impl<'a> CaseTraces<'a> {
             errors.push(Diagnostic::unlabeled(message, skip_bad_rows.span()));
         }
 
-        cache.begin_case();
+        cache.start_case();
         CaseTraces {
             file,
             files,
@@ -62,8 +62,8 @@ impl<'a> CaseTraces<'a> {
         locations: impl Iterator<Item = (&'n str, LocationIx)>,
     ) -> Result<CheckedTrace, Diagnostic> {
         let has_edge_cache = self.file.namespace_at(namespace).cache.edge.is_some();
-        let reader = TraceReader::new(spec.get_ref(), has_edge_cache, locations, names_of)
-            .map_err(|problem| Diagnostic::from_problem(problem, spec.span()))?;
+        let reader = TraceReader::new(spec.get_ref(), has_edge_cache, locations, names_for)
+            .map_err(|problem| Diagnostic::from_input_error(problem, spec.span()))?;
         let request = TraceRequest {
             reader,
             duration: self.file.end_time(),
@@ -82,7 +82,7 @@ impl<'a> CaseTraces<'a> {
     /// Returns the keys, indexed by namespace.
     pub(super) fn finish(
         self,
-        populations: &mut [Population],
+        client_groups: &mut [ClientGroup],
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<Arc<TraceKeys>> {
         let keys_by_namespace: Vec<Arc<TraceKeys>> = self
@@ -95,9 +95,9 @@ impl<'a> CaseTraces<'a> {
             self.check_key_count(name, spec, keys, errors);
         }
 
-        for population in populations {
-            if let Some(trace) = &mut population.trace {
-                trace.keys = Arc::clone(&keys_by_namespace[population.namespace]);
+        for client_group in client_groups {
+            if let Some(trace) = &mut client_group.trace {
+                trace.keys = Arc::clone(&keys_by_namespace[client_group.namespace]);
             }
         }
         keys_by_namespace
@@ -118,7 +118,7 @@ impl<'a> CaseTraces<'a> {
     ) {
         let keys = spec.keys.get_ref();
         let is_trace = |clients: &ClientSpec| {
-            clients.trace.is_some() && self.file.namespace_of(clients) == Some(name)
+            clients.trace.is_some() && self.file.namespace_for(clients) == Some(name)
         };
 
         if !keys.has_explicit_count() && !self.file.client.values().any(is_trace) {
@@ -134,25 +134,25 @@ impl<'a> CaseTraces<'a> {
             )));
         }
 
-        let needed = trace_keys.count();
-        if needed > keys.count() {
+        let required_count = trace_keys.count();
+        if required_count > keys.count() {
             let message = format!(
-                "the traces of this namespace name {needed} keys, but it has only {}",
+                "the traces of this namespace name {required_count} keys, but it has only {}",
                 keys.count()
             );
-            let help = format!("set keys.count = {needed} or more");
+            let help = format!("set keys.count = {required_count} or more");
             errors.push(Diagnostic::new_with_help(message, spec.keys.span(), help));
         }
     }
 }
 
 /// Lets cases share the keys and the rows of their traces if they are equal, to save memory.
-pub(crate) fn share_content(cases: &mut [Case]) {
+pub(crate) fn deduplicate(cases: &mut [Case]) {
     let mut distinct_keys = Vec::new();
     let mut distinct_rows = Vec::new();
 
-    for population in cases.iter_mut().flat_map(|case| &mut case.populations) {
-        let Some(trace) = &mut population.trace else {
+    for client_group in cases.iter_mut().flat_map(|case| &mut case.client_groups) {
+        let Some(trace) = &mut client_group.trace else {
             continue;
         };
         intern(&mut trace.keys, &mut distinct_keys);
@@ -164,9 +164,9 @@ pub(crate) fn share_content(cases: &mut [Case]) {
 
 /// Makes `value` point to an equal value in `distinct`. If there is no equal value, adds `value` to
 /// `distinct`.
-fn intern<T: Eq>(value: &mut Arc<T>, distinct: &mut Vec<Arc<T>>) {
-    match distinct.iter().find(|known| *known == value) {
-        Some(known) => *value = Arc::clone(known),
-        None => distinct.push(Arc::clone(value)),
+fn intern<T: Eq>(value: &mut Arc<T>, pool: &mut Vec<Arc<T>>) {
+    match pool.iter().find(|entry| *entry == value) {
+        Some(entry) => *value = Arc::clone(entry),
+        None => pool.push(Arc::clone(value)),
     }
 }

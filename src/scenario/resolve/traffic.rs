@@ -5,9 +5,9 @@ use std::iter::zip;
 
 use edgelag_base::geography::Coordinates;
 use edgelag_base::{
-    Duration, KeyId, LocationIx, NamespaceIx, Problem, Rate, RateOrSchedule, Spanned, Time,
+    Duration, InputError, KeyId, LocationIx, NamespaceIx, Rate, RateOrSchedule, Spanned, Time,
 };
-use edgelag_model::case::{FlashCrowd, LocationShare, Stream, Trace};
+use edgelag_model::case::{FlashCrowd, LocationFraction, Trace, TrafficStream};
 use edgelag_model::workload::{
     ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, MixSpec, OpKind,
     PopularitySpec, Pulses, TraceSpec,
@@ -34,7 +34,7 @@ const MAX_FLASH_FACTOR: f64 = 1e9;
 /// that has an error, so that the remaining checks can run.
 #[derive(Default)]
 pub(super) struct ClientTraffic {
-    pub(super) streams: Vec<Stream>,
+    pub(super) streams: Vec<TrafficStream>,
     /// The mix of operations over all locations, excluding flash crowds.
     pub(super) mix: Mix,
     pub(super) trace: Option<Trace>,
@@ -125,8 +125,8 @@ impl TrafficContext<'_> {
     /// YCSB workload D reads the newest keys. Reports this mix unless the popularity is `latest`,
     /// the only popularity under which new keys become popular.
     fn check_popularity(&self, mix: &Mix, errors: &mut Vec<Diagnostic>) {
-        let own_popularity = self.spec.keys.value().and_then(|keys| keys.popularity);
-        let popularity = own_popularity.unwrap_or_else(|| self.keys.popularity().spec());
+        let client_popularity = self.spec.keys.value().and_then(|keys| keys.popularity);
+        let popularity = client_popularity.unwrap_or_else(|| self.keys.popularity().spec());
 
         if mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
             errors.push(Diagnostic::new_with_help(
@@ -196,9 +196,12 @@ impl TrafficContext<'_> {
                 traffic
                     .streams
                     .retain(|stream| stream.location != location || stream.per_second > 0.0);
-                traffic
-                    .streams
-                    .push(Stream::new(location, process.clone(), mix, self.duration));
+                traffic.streams.push(TrafficStream::new(
+                    location,
+                    process.clone(),
+                    mix,
+                    self.duration,
+                ));
             }
             traffic.mix = overall_mix(&traffic.streams);
         }
@@ -254,14 +257,14 @@ impl TrafficContext<'_> {
         errors: &mut Vec<Diagnostic>,
     ) -> ClientTraffic {
         if let Err(problem) = self.check_arrivals(arrivals.get_ref()) {
-            errors.push(Diagnostic::from_problem(problem, arrivals.span()));
+            errors.push(Diagnostic::from_input_error(problem, arrivals.span()));
         }
         let days = self.resolve_daily_variations(arrivals.get_ref(), errors);
 
         let processes = match *arrivals.get_ref() {
             ArrivalsSpec::Closed { clients, think } => {
                 self.closed_loops(clients, think).unwrap_or_else(|problem| {
-                    errors.push(Diagnostic::from_problem(problem, arrivals.span()));
+                    errors.push(Diagnostic::from_input_error(problem, arrivals.span()));
                     vec![ArrivalProcess::Steady(0.0); self.at.len()]
                 })
             }
@@ -288,7 +291,7 @@ impl TrafficContext<'_> {
         };
 
         let streams = zip(self.at, processes)
-            .map(|(&location, process)| Stream::new(location, process, mix, self.duration))
+            .map(|(&location, process)| TrafficStream::new(location, process, mix, self.duration))
             .collect();
         ClientTraffic {
             streams,
@@ -297,17 +300,17 @@ impl TrafficContext<'_> {
         }
     }
 
-    fn check_arrivals(&self, arrivals: &ArrivalsSpec) -> Result<(), Problem> {
+    fn check_arrivals(&self, arrivals: &ArrivalsSpec) -> Result<(), InputError> {
         match *arrivals {
             ArrivalsSpec::Every(Duration::ZERO) => {
-                Err(Problem::new("`every` must be longer than 0s"))
+                Err(InputError::new("`every` must be longer than 0s"))
             }
             ArrivalsSpec::Closed { .. } if self.spec.sessions.is_some() => {
                 let help = "remove `sessions`, or use open arrivals: arrivals.poisson = \"10/s\"";
-                Err(Problem::new("closed-loop clients cannot have `sessions`").help(help))
+                Err(InputError::new("closed-loop clients cannot have `sessions`").help(help))
             }
             ArrivalsSpec::Closed { clients: 0, .. } => {
-                Err(Problem::new("a closed loop needs at least 1 client"))
+                Err(InputError::new("a closed loop needs at least 1 client"))
             }
             _ => Ok(()),
         }
@@ -328,7 +331,11 @@ impl TrafficContext<'_> {
     }
 
     /// The closed loop of each location.
-    fn closed_loops(&self, clients: u32, think: Duration) -> Result<Vec<ArrivalProcess>, Problem> {
+    fn closed_loops(
+        &self,
+        clients: u32,
+        think: Duration,
+    ) -> Result<Vec<ArrivalProcess>, InputError> {
         /// Products such as 1.1 × 50 are whole numbers only up to rounding errors.
         const TOLERANCE: f64 = 1e-9;
         /// Simulated time must advance even if responses take none.
@@ -337,13 +344,13 @@ impl TrafficContext<'_> {
         let scaled = f64::from(clients) * self.file.traffic_factor();
         if (scaled - scaled.round()).abs() > TOLERANCE * scaled {
             let message = format!("`traffic` turns {clients} closed-loop clients into {scaled}");
-            return Err(Problem::new(message).help("choose values that give a whole number"));
+            return Err(InputError::new(message).help("choose values that give a whole number"));
         }
 
         // The cast saturates, and its maximum exceeds the limit for any number of locations.
         let counts = self.split.counts(scaled.round() as u32);
         if counts.iter().any(|&count| count > MAX_CLOSED_LOOP_CLIENTS) {
-            return Err(Problem::new(format!(
+            return Err(InputError::new(format!(
                 "closed loop with {scaled:.0} clients: the limit is {MAX_CLOSED_LOOP_CLIENTS} at \
                  each location"
             )));
@@ -367,7 +374,7 @@ impl TrafficContext<'_> {
 
         let day_check = day.get_ref().check();
         if let Err(problem) = &day_check {
-            errors.push(Diagnostic::from_problem(problem.clone(), day.span()));
+            errors.push(Diagnostic::from_input_error(problem.clone(), day.span()));
         }
         if !matches!(arrivals, ArrivalsSpec::Poisson(_)) {
             errors.push(Diagnostic::new_with_help(
@@ -391,7 +398,7 @@ impl TrafficContext<'_> {
         // A missing longitude was reported above, so its replacement is never simulated.
         locations
             .map(|location| location.coordinates.map_or(0.0, Coordinates::longitude_deg))
-            .map(|longitude| day.get_ref().at(longitude))
+            .map(|longitude| day.get_ref().at_longitude(longitude))
             .collect()
     }
 
@@ -415,7 +422,7 @@ impl TrafficContext<'_> {
         match Pulses::new(spec.at.clone(), spec.lasting, Duration::ZERO) {
             Ok(pulses) => Some(pulses),
             Err(problem) => {
-                errors.push(Diagnostic::from_problem(problem, span));
+                errors.push(Diagnostic::from_input_error(problem, span));
                 None
             }
         }
@@ -431,18 +438,18 @@ impl TrafficContext<'_> {
         self.check_conflicts_with_trace(errors);
 
         let names = self.at.iter().map(|&at| (self.locations.name(at), at));
-        let mut checked = match traces.read_and_check(spec, self.namespace, names) {
-            Ok(checked) => checked,
+        let mut checked_trace = match traces.read_and_check(spec, self.namespace, names) {
+            Ok(checked_trace) => checked_trace,
             Err(error) => {
                 errors.push(error);
                 return ClientTraffic::default();
             }
         };
-        self.check_conflicts_with_columns(&checked, errors);
+        self.check_conflicts_with_columns(&checked_trace, errors);
 
         let seconds = self.duration.since(Time::ZERO).as_secs_f64();
-        let all_rows = checked.trace.counts.rows as f64;
-        let overall_mix = checked.mix();
+        let all_rows = checked_trace.trace.counts.rows as f64;
+        let overall_mix = checked_trace.mix();
         let weights = self.split.rate_factors();
         let total_weight: f64 = weights.iter().sum();
 
@@ -450,23 +457,29 @@ impl TrafficContext<'_> {
         let mut cumulative = 0.0;
         for (&location, weight) in self.at.iter().zip(weights) {
             cumulative += weight / total_weight;
-            checked.trace.location_shares.push(LocationShare {
-                location,
-                cumulative,
-            });
+            checked_trace
+                .trace
+                .location_fractions
+                .push(LocationFraction {
+                    location,
+                    cumulative,
+                });
 
-            let (mix, rows) = if checked.names_locations {
-                (checked.mix_at(location), checked.rows_at(location) as f64)
+            let (mix, rows) = if checked_trace.has_locations {
+                (
+                    checked_trace.mix_at(location),
+                    checked_trace.rows_at(location) as f64,
+                )
             } else {
                 (overall_mix, all_rows * weight / total_weight)
             };
             let process = ArrivalProcess::Replayed(rows / seconds);
-            streams.push(Stream::new(location, process, mix, self.duration));
+            streams.push(TrafficStream::new(location, process, mix, self.duration));
         }
         ClientTraffic {
             streams,
             mix: overall_mix,
-            trace: Some(checked.trace),
+            trace: Some(checked_trace.trace),
         }
     }
 
@@ -509,9 +522,13 @@ impl TrafficContext<'_> {
     }
 
     /// Reports the options of the clients that cannot be combined with a column of this trace.
-    fn check_conflicts_with_columns(&self, checked: &CheckedTrace, errors: &mut Vec<Diagnostic>) {
+    fn check_conflicts_with_columns(
+        &self,
+        checked_trace: &CheckedTrace,
+        errors: &mut Vec<Diagnostic>,
+    ) {
         if let ClientLocationsSpec::Weights(_) = self.spec.at.get_ref()
-            && checked.names_locations
+            && checked_trace.has_locations
         {
             errors.push(Diagnostic::new_with_help(
                 "the weights in `at` have no effect: the rows of the trace name their locations",
@@ -520,7 +537,7 @@ impl TrafficContext<'_> {
             ));
         }
         if let Some(hedge) = &self.spec.hedge
-            && checked.trace.counts.with_ttl > 0
+            && checked_trace.trace.counts.with_ttl > 0
         {
             errors.push(Diagnostic::new_with_help(
                 "`hedge` cannot be combined with a trace that has a `ttl` column",
@@ -538,9 +555,9 @@ impl TrafficContext<'_> {
         flash: &Spanned<FlashSpec>,
         regular: &ClientTraffic,
         errors: &mut Vec<Diagnostic>,
-    ) -> Vec<Stream> {
+    ) -> Vec<TrafficStream> {
         if let Err(problem) = check_name(name.get_ref()) {
-            errors.push(Diagnostic::from_problem(problem, name.span()));
+            errors.push(Diagnostic::from_input_error(problem, name.span()));
         }
         self.check_flash_crowd(flash, &regular.mix, errors);
 
@@ -552,7 +569,7 @@ impl TrafficContext<'_> {
         let pulses = match pulses {
             Ok(pulses) => pulses,
             Err(problem) => {
-                errors.push(Diagnostic::from_problem(problem, flash.span()));
+                errors.push(Diagnostic::from_input_error(problem, flash.span()));
                 return Vec::new();
             }
         };
@@ -571,9 +588,9 @@ impl TrafficContext<'_> {
                 name: name.get_ref().clone(),
                 key: KeyId(spec.key),
             };
-            streams.push(Stream {
+            streams.push(TrafficStream {
                 crowd: Some(crowd),
-                ..Stream::new(stream.location, process, Mix::default(), self.duration)
+                ..TrafficStream::new(stream.location, process, Mix::default(), self.duration)
             });
         }
         streams
@@ -601,7 +618,7 @@ impl TrafficContext<'_> {
                 "keys are numbered from 0, the most popular first",
             );
         }
-        if mix.share(OpKind::Read) == 0.0 {
+        if mix.fraction(OpKind::Read) == 0.0 {
             report(
                 "a flash crowd reads, but these clients have no reads in their mix",
                 "define the crowd for clients that read",
@@ -635,11 +652,11 @@ fn periodic_arrivals(period: Duration, factor: f64) -> ArrivalProcess {
     ArrivalProcess::Every(Duration::from_nanos_f64(nanos.max(1.0)))
 }
 
-fn overall_mix(streams: &[Stream]) -> Mix {
+fn overall_mix(streams: &[TrafficStream]) -> Mix {
     let rate = |kind| {
         streams
             .iter()
-            .map(|stream| stream.per_second * stream.mix.share(kind))
+            .map(|stream| stream.per_second * stream.mix.fraction(kind))
             .sum()
     };
     let mut weights = MixSpec::default();

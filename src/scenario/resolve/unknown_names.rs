@@ -29,7 +29,7 @@ pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Di
 }
 
 /// The values of a key in all tables of a kind, such as `at` of all clients.
-fn values_of<'d>(document: &'d Document, kind: &str, key: &str) -> Vec<&'d Node> {
+fn table_values<'d>(document: &'d Document, kind: &str, key: &str) -> Vec<&'d Node> {
     document
         .entries(kind)
         .filter_map(|entry| entry.node.as_table()?.get(key))
@@ -37,8 +37,8 @@ fn values_of<'d>(document: &'d Document, kind: &str, key: &str) -> Vec<&'d Node>
 }
 
 /// The values of a key in all steps of all clients.
-fn values_in_steps<'d>(document: &'d Document, key: &str) -> Vec<&'d Node> {
-    values_of(document, "client", "steps")
+fn step_values<'d>(document: &'d Document, key: &str) -> Vec<&'d Node> {
+    table_values(document, "client", "steps")
         .into_iter()
         .filter_map(Node::as_array)
         .flatten()
@@ -47,10 +47,10 @@ fn values_in_steps<'d>(document: &'d Document, key: &str) -> Vec<&'d Node> {
 }
 
 /// The values with which clients and their steps name a namespace.
-pub(crate) fn used_namespaces(document: &Document) -> Vec<&Node> {
-    let mut values = values_of(document, "client", "namespace");
+pub(crate) fn namespace_references(document: &Document) -> Vec<&Node> {
+    let mut values = table_values(document, "client", "namespace");
     for operation in ["read", "write", "update", "delete"] {
-        values.extend(values_in_steps(document, operation));
+        values.extend(step_values(document, operation));
     }
     values.retain(|value| !value.is_off());
     values
@@ -67,16 +67,17 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
     let mut ignored_errors = Vec::new();
     let mut locations = LocationTable::new(&spec, &mut ignored_errors);
 
-    let mut values = values_of(document, "client", "at");
-    values.extend(values_in_steps(document, "at"));
+    let mut values = table_values(document, "client", "at");
+    values.extend(step_values(document, "at"));
     values.retain(|value| !value.is_off());
-    values.extend(values_of(document, "namespace", "replicas"));
+    values.extend(table_values(document, "namespace", "replicas"));
 
-    let mut reported: BTreeSet<String> = errors.iter().map(|error| error.message.clone()).collect();
+    let mut seen_messages: BTreeSet<String> =
+        errors.iter().map(|error| error.message.clone()).collect();
     for name in values.into_iter().flat_map(location_names) {
         if !locations.is_group(name.get_ref())
             && let Err(error) = locations.resolve_single(name.get_ref(), name.span())
-            && reported.insert(error.message.clone())
+            && seen_messages.insert(error.message.clone())
         {
             errors.push(error);
         }
@@ -86,8 +87,8 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
 /// The names in a value that is a name, a list of names, or a table with a number for each name.
 fn location_names(value: &Node) -> Vec<Spanned<String>> {
     if let Some(table) = value.as_table() {
-        let has_numbers = |entry: &Entry| entry.node.deserialize::<f64>().is_ok();
-        if !table.iter().all(has_numbers) {
+        let is_numeric = |entry: &Entry| entry.node.deserialize::<f64>().is_ok();
+        if !table.iter().all(is_numeric) {
             return Vec::new();
         }
         let keys = table.iter();
@@ -103,18 +104,22 @@ fn location_names(value: &Node) -> Vec<Spanned<String>> {
         .collect()
 }
 
-fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagnostic>) {
+fn check_namespaces(document: &Document, namespaces: &[&str], errors: &mut Vec<Diagnostic>) {
     // A scenario without namespaces gets one error for the missing table, rather than one error for
     // each reference.
-    if known.is_empty() {
+    if namespaces.is_empty() {
         return;
     }
 
-    for value in used_namespaces(document) {
+    for value in namespace_references(document) {
         if let Some(name) = value.as_str()
-            && !known.contains(&name)
+            && !namespaces.contains(&name)
         {
-            errors.push(unknown_namespace_error(name, value.span.clone(), known));
+            errors.push(unknown_namespace_error(
+                name,
+                value.span.clone(),
+                namespaces,
+            ));
         }
     }
 }
@@ -134,7 +139,7 @@ fn check_thresholds(document: &Document, namespaces: Vec<&str>, errors: &mut Vec
         .collect();
 
     let context = ThresholdContext::without_case(namespaces);
-    if let Err(errors_in_thresholds) = parse_thresholds(&texts, document, &context) {
-        errors.extend(errors_in_thresholds);
+    if let Err(threshold_errors) = parse_thresholds(&texts, document, &context) {
+        errors.extend(threshold_errors);
     }
 }

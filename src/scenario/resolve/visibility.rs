@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use edgelag_base::{Duration, LocationIx, Probability, Spanned, Time};
 use edgelag_model::cache::TierSpec;
-use edgelag_model::case::{Population, VisibilityPlan};
+use edgelag_model::case::{ClientGroup, VisibilityPlan};
 use edgelag_model::replication::{Policy, ReadPath};
 use edgelag_model::workload::OpKind;
 
@@ -13,7 +13,7 @@ use crate::text::Diagnostic;
 
 /// Default number of observations of followed writes for each operation of a trial. An observation
 /// is one write at one location.
-const FOLLOWED_PER_OPERATION: f64 = 0.2;
+const TRACKING_BUDGET_PER_OPERATION: f64 = 0.2;
 
 /// Default number of probes for each operation of a trial. A probe costs as much as a read.
 const PROBES_PER_OPERATION: f64 = 0.05;
@@ -26,7 +26,7 @@ const MIN_OBSERVATIONS: f64 = 4_000.0;
 const MAX_OBSERVATIONS: f64 = 20_000.0;
 
 /// Default maximum number of locations that probe.
-const MAX_PROBING_LOCATIONS: usize = 12;
+const MAX_PROBE_LOCATIONS: usize = 12;
 
 /// Maximum number of isolated writes in a trial.
 const MAX_ISOLATED_WRITES: u64 = 10_000_000_000;
@@ -39,7 +39,7 @@ const MIN_LAST_DELAY_NANOS: u64 = 10_000_000_000;
 
 /// What the visibility of a namespace's writes depends on.
 pub(super) struct VisibilityContext<'a> {
-    pub(super) populations: Vec<&'a Population>,
+    pub(super) client_groups: Vec<&'a ClientGroup>,
     /// The rules of all tiers of caches.
     pub(super) tiers: Vec<&'a TierSpec>,
     pub(super) policy: &'a Policy,
@@ -58,8 +58,8 @@ impl VisibilityContext<'_> {
         probe_locations: Option<Vec<LocationIx>>,
         errors: &mut Vec<Diagnostic>,
     ) -> VisibilityPlan {
-        let readers = self.reading_locations();
-        let from = probe_locations.unwrap_or_else(|| pick_evenly(&readers, MAX_PROBING_LOCATIONS));
+        let readers = self.reader_locations();
+        let from = probe_locations.unwrap_or_else(|| pick_evenly(&readers, MAX_PROBE_LOCATIONS));
 
         let lifetime = self.stale_lifetime();
         let mut delays = match &spec.delays {
@@ -70,17 +70,20 @@ impl VisibilityContext<'_> {
         delays.dedup();
 
         // Where writes are tracked, no metric or chart needs probes.
-        let is_asked_to_probe = spec.delays.is_some() || spec.from.is_some();
-        let probed_share = spec.writes.unwrap_or_else(|| {
-            if is_asked_to_probe || !self.can_follow_writes() {
-                self.affordable_share(PROBES_PER_OPERATION, delays.len() * from.len())
+        let probes_requested = spec.delays.is_some() || spec.from.is_some();
+        let probed_fraction = spec.writes.unwrap_or_else(|| {
+            if probes_requested || !self.can_track_writes() {
+                self.affordable_fraction(PROBES_PER_OPERATION, delays.len() * from.len())
             } else {
                 Probability::ZERO
             }
         });
-        let followed_share = if self.can_follow_writes() {
+        let tracked_fraction = if self.can_track_writes() {
             spec.writes.unwrap_or_else(|| {
-                self.affordable_share(FOLLOWED_PER_OPERATION, readers.len() * self.tracking_cost())
+                self.affordable_fraction(
+                    TRACKING_BUDGET_PER_OPERATION,
+                    readers.len() * self.tracking_cost(),
+                )
             })
         } else {
             Probability::ZERO
@@ -97,27 +100,27 @@ impl VisibilityContext<'_> {
         VisibilityPlan {
             delays,
             from,
-            probed_share,
+            probed_fraction,
             isolated_writes,
             readers,
-            followed_share,
+            tracked_fraction,
             examples_until: self.duration.earlier_by(lifetime).max(Time::ZERO),
         }
     }
 
     /// The locations at which clients read, in ascending order. If no client reads, the
     /// locations of all clients are used instead.
-    fn reading_locations(&self) -> Vec<LocationIx> {
+    fn reader_locations(&self) -> Vec<LocationIx> {
         let mut locations = BTreeSet::new();
-        for clients in &self.populations {
-            if clients.mix.share(OpKind::Read) + clients.mix.share(OpKind::Update) > 0.0 {
-                locations.extend(&clients.at);
+        for group in &self.client_groups {
+            if group.mix.fraction(OpKind::Read) + group.mix.fraction(OpKind::Update) > 0.0 {
+                locations.extend(&group.at);
             }
         }
 
         if locations.is_empty() {
-            for clients in &self.populations {
-                locations.extend(&clients.at);
+            for group in &self.client_groups {
+                locations.extend(&group.at);
             }
         }
         locations.into_iter().collect()
@@ -147,7 +150,7 @@ impl VisibilityContext<'_> {
     fn stale_lifetime(&self) -> Duration {
         let mut lifetime = Duration::ZERO;
         for tier in &self.tiers {
-            lifetime += stale_lifetime_in(tier);
+            lifetime += tier_stale_lifetime(tier);
         }
 
         // If nothing ends it, the second half of the trial shows as much as can be seen.
@@ -163,20 +166,24 @@ impl VisibilityContext<'_> {
     /// This fails in two cases. If the policy does not send each write to all replicas, the write
     /// never reaches some of them. If replicas answer reads with another version than they hold,
     /// their state does not show what a read would return.
-    fn can_follow_writes(&self) -> bool {
+    fn can_track_writes(&self) -> bool {
         let policy = &self.policy;
         policy.reaches_all() && policy.read_path() != ReadPath::OtherVersion
     }
 
     /// The share of the writes that can be observed within the default number of observations.
-    fn affordable_share(&self, per_operation: f64, observations_per_write: usize) -> Probability {
+    fn affordable_fraction(
+        &self,
+        budget_per_operation: f64,
+        observations_per_write: usize,
+    ) -> Probability {
         let seconds = self.duration.since(self.warmup).as_secs_f64();
         let operations_per_second: f64 = self
-            .populations
+            .client_groups
             .iter()
-            .map(|clients| clients.operations_per_second())
+            .map(|group| group.operations_per_second())
             .sum();
-        let budget = (per_operation * operations_per_second * seconds)
+        let budget = (budget_per_operation * operations_per_second * seconds)
             .clamp(MIN_OBSERVATIONS, MAX_OBSERVATIONS);
 
         let writes = (self.writes_per_second() * seconds).max(1.0);
@@ -186,9 +193,9 @@ impl VisibilityContext<'_> {
     }
 
     fn writes_per_second(&self) -> f64 {
-        self.populations
+        self.client_groups
             .iter()
-            .map(|clients| clients.writes_per_second())
+            .map(|group| group.writes_per_second())
             .sum()
     }
 
@@ -244,13 +251,12 @@ impl VisibilityContext<'_> {
 
 /// How long one tier usually serves an overwritten value. A purge removes it long before its TTL
 /// ends, mostly within the interval of batches and twice its mean delay.
-fn stale_lifetime_in(tier: &TierSpec) -> Duration {
-    let longest = tier.lifetimes().max_until_renewal();
+fn tier_stale_lifetime(tier: &TierSpec) -> Duration {
+    let max_lifetime = tier.lifetimes().max_until_renewal();
     match &tier.purge {
-        Some(purge) if purge.may_arrive() => {
-            longest.min(purge.batch + Duration::from_nanos_f64(2.0 * purge.mean_delay(longest)))
-        }
-        _ => longest,
+        Some(purge) if purge.may_arrive() => max_lifetime
+            .min(purge.batch + Duration::from_nanos_f64(2.0 * purge.mean_delay(max_lifetime))),
+        _ => max_lifetime,
     }
 }
 

@@ -9,14 +9,14 @@ use crate::spec::locations::ClientLocationsSpec;
 use crate::text::Diagnostic;
 
 /// Maximum weight of a location.
-const MAX_WEIGHT: f64 = 1e12;
+const MAX_LOCATION_WEIGHT: f64 = 1e12;
 
 /// The resolved `at` of a client.
 pub(super) struct ClientLocations {
     pub(super) at: Vec<LocationIx>,
     /// The share of the traffic at each location; `None` if `at` has no weights, neither written
     /// ones nor those of a territory.
-    pub(super) shares: Option<Vec<f64>>,
+    pub(super) fractions: Option<Vec<f64>>,
 }
 
 impl ClientLocations {
@@ -34,7 +34,10 @@ impl ClientLocations {
 
                 let is_territory = |name: &Spanned<String>| locations.is_territory(name.get_ref());
                 if errors.len() > errors_before || !names.get_ref().iter().any(is_territory) {
-                    return ClientLocations { at, shares: None };
+                    return ClientLocations {
+                        at,
+                        fractions: None,
+                    };
                 }
                 resolve_equal_weights(names.get_ref(), locations, errors)
             }
@@ -46,10 +49,10 @@ impl ClientLocations {
             errors.push(Diagnostic::unlabeled(message, spec.span()));
         }
 
-        let shares = weights.values().map(|weight| weight / total);
+        let fractions = weights.values().map(|weight| weight / total);
         ClientLocations {
             at: weights.keys().copied().collect(),
-            shares: (errors.len() == errors_before).then(|| shares.collect()),
+            fractions: (errors.len() == errors_before).then(|| fractions.collect()),
         }
     }
 }
@@ -63,16 +66,16 @@ fn resolve_weights(
 ) -> IndexMap<LocationIx, f64> {
     let mut weights = IndexMap::new();
     for (name, &weight) in spec {
-        if !(0.0..=MAX_WEIGHT).contains(&weight) {
+        if !(0.0..=MAX_LOCATION_WEIGHT).contains(&weight) {
             let message = format!(
-                "the weight of `{}` is {weight}; it must be from 0 to {MAX_WEIGHT:e}",
+                "the weight of `{}` is {weight}; it must be from 0 to {MAX_LOCATION_WEIGHT:e}",
                 shorten_name(name.get_ref())
             );
             errors.push(Diagnostic::unlabeled(message, name.span()));
         }
 
-        for (location, share) in locations.resolve_shares(name, errors) {
-            *weights.entry(location).or_default() += weight * share;
+        for (location, fraction) in locations.resolve_weighted(name, errors) {
+            *weights.entry(location).or_default() += weight * fraction;
         }
     }
     weights
@@ -88,8 +91,8 @@ fn resolve_equal_weights(
     let mut weights = IndexMap::new();
     for name in names {
         let is_territory = locations.is_territory(name.get_ref());
-        for (location, share) in locations.resolve_shares(name, errors) {
-            *weights.entry(location).or_default() += if is_territory { share } else { 1.0 };
+        for (location, fraction) in locations.resolve_weighted(name, errors) {
+            *weights.entry(location).or_default() += if is_territory { fraction } else { 1.0 };
         }
     }
     weights

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::{LocationIx, Time};
-use edgelag_model::case::Population;
+use edgelag_model::case::ClientGroup;
 use edgelag_model::replication::WriteRates;
 use edgelag_model::workload::ArrivalProcess;
 
@@ -12,16 +12,16 @@ use edgelag_model::workload::ArrivalProcess;
 pub(super) struct ClientWrites(BTreeMap<LocationIx, Vec<ArrivalProcess>>);
 
 impl ClientWrites {
-    pub(super) fn new<'a>(clients: impl Iterator<Item = &'a Population>) -> ClientWrites {
+    pub(super) fn new<'a>(groups: impl Iterator<Item = &'a ClientGroup>) -> ClientWrites {
         let mut writes = ClientWrites::default();
-        for stream in clients.flat_map(|clients| &clients.streams) {
+        for stream in groups.flat_map(|group| &group.streams) {
             let arrivals = match stream.process.period() {
                 Some(_) => &ArrivalProcess::Steady(stream.per_second),
                 None if stream.process.is_poisson() => &stream.process,
                 None => continue,
             };
-            let at_location = writes.0.entry(stream.location).or_default();
-            at_location.push(arrivals.scaled_by(stream.mix.share_of_writes()));
+            let processes = writes.0.entry(stream.location).or_default();
+            processes.push(arrivals.scaled_by(stream.mix.write_fraction()));
         }
         writes
     }

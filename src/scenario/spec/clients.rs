@@ -118,8 +118,8 @@ impl ClientSpec {
 
     /// The table as clients without steps would write it, if they did only the step at `index`. So
     /// each step passes the same checks as other clients.
-    pub(crate) fn of_step(&self, index: usize) -> ClientSpec {
-        let operations = self.operations_of_steps();
+    pub(crate) fn for_step(&self, index: usize) -> ClientSpec {
+        let operations = self.step_operations();
         let mut spec = ClientSpec {
             reads: None,
             writes: None,
@@ -155,7 +155,7 @@ impl ClientSpec {
         spec
     }
 
-    pub(crate) fn operations_of_steps(&self) -> Vec<StepOperation<'_>> {
+    pub(crate) fn step_operations(&self) -> Vec<StepOperation<'_>> {
         self.steps
             .value()
             .into_iter()

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, Probability, Rate, Spanned, defaults};
-use edgelag_model::faults::{ClientsOfSite, Disk, FaultKind};
+use edgelag_model::faults::{DiskState, FaultKind, SiteClients};
 
 use crate::spec::locations::LocationNames;
 
@@ -50,7 +50,7 @@ impl FaultSpec {
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum FaultKindSpec {
     /// No messages pass between two endpoints.
-    LinkDown(EndsSpec),
+    LinkDown(EndpointsSpec),
     /// Messages between two endpoints take longer.
     LinkSlow(SlowLinkSpec),
     /// A fraction of the messages between two endpoints is lost.
@@ -134,7 +134,7 @@ impl FaultKindSpec {
 /// `"europe"`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct EndsSpec {
+pub(crate) struct EndpointsSpec {
     /// One endpoint; any location by default.
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// The other endpoint; any location by default.
@@ -199,10 +199,10 @@ pub(crate) struct SiteDownSpec {
     pub(crate) any_of: Option<Spanned<LocationNames>>,
     /// What happens to the data of replicas there.
     #[serde(default)]
-    pub(crate) disk: Disk,
+    pub(crate) disk: DiskState,
     /// What happens to requests of clients there.
     #[serde(default)]
-    pub(crate) clients: ClientsOfSite,
+    pub(crate) clients: SiteClients,
     /// Only the caches and client endpoints are down; replicas keep working. False by default.
     #[serde(default)]
     pub(crate) caches_only: bool,
@@ -261,7 +261,7 @@ pub(crate) struct ReplicaDownSpec {
     pub(crate) namespaces: Option<Vec<Spanned<String>>>,
     /// What happens to the data of the replicas; kept by default.
     #[serde(default)]
-    pub(crate) disk: Disk,
+    pub(crate) disk: DiskState,
 }
 
 /// A store that returns errors.

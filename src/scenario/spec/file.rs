@@ -103,7 +103,11 @@ impl ScenarioFile {
 
     /// The end of a trial; practically never while the duration has yet to be chosen.
     pub(crate) fn end_time(&self) -> Time {
-        Time::ZERO + self.duration.value().map_or(UNLIMITED_DURATION, |&it| it)
+        Time::ZERO
+            + self
+                .duration
+                .value()
+                .map_or(UNLIMITED_DURATION, |&duration| duration)
     }
 
     /// The factor by which `traffic` scales all clients.
@@ -122,7 +126,7 @@ impl ScenarioFile {
         self.namespace.keys().map(|name| name.get_ref().as_str())
     }
 
-    pub(crate) fn namespace_named(&self, name: &str) -> Option<NamespaceIx> {
+    pub(crate) fn find_namespace(&self, name: &str) -> Option<NamespaceIx> {
         // Keys are compared without their places.
         let key = Spanned::new(0..0, name.to_owned());
         let position = self.namespace.get_index_of(&key)?;
@@ -131,12 +135,12 @@ impl ScenarioFile {
 
     /// The name of the namespace that clients without steps use: the one they name, or the only
     /// one.
-    pub(crate) fn namespace_of<'a>(
+    pub(crate) fn namespace_for<'a>(
         &'a self,
         clients: &'a ClientSpec,
     ) -> Option<&'a Spanned<String>> {
-        let only = self.namespace.keys().exactly_one().ok();
-        clients.namespace.as_ref().or(only)
+        let sole_namespace = self.namespace.keys().exactly_one().ok();
+        clients.namespace.as_ref().or(sole_namespace)
     }
 
     pub(crate) fn namespace_name(&self, index: NamespaceIx) -> &str {
@@ -148,7 +152,7 @@ impl ScenarioFile {
     }
 
     /// The session token that the client library of a namespace gives its users, if any.
-    pub(crate) fn token_of(&self, namespace: NamespaceIx) -> Option<Token> {
+    pub(crate) fn session_token(&self, namespace: NamespaceIx) -> Option<Token> {
         let token = self.namespace_at(namespace).token.as_ref();
         token.map(|token| *token.get_ref())
     }
@@ -190,7 +194,7 @@ pub(crate) struct LimitsSpec {
 
 impl LimitsSpec {
     /// The per-trial limits for a single-case run with this many trials.
-    pub(crate) fn of_trial(self, trials: u32) -> TrialLimits {
+    pub(crate) fn per_trial(self, trials: u32) -> TrialLimits {
         TrialLimits {
             waiting: self.waiting,
             operations: self.operations / u64::from(trials.max(1)),

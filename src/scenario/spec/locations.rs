@@ -26,13 +26,13 @@ pub(crate) struct LocationsSpec {
     pub(crate) edges: Option<Spanned<EdgesSpec>>,
     /// Custom locations, by name.
     #[serde(default)]
-    pub(crate) own: IndexMap<Spanned<String>, OwnLocation>,
+    pub(crate) own: IndexMap<Spanned<String>, CustomLocation>,
 }
 
 /// A custom location. A geographic network and daily rate patterns need its coordinates.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct OwnLocation {
+pub(crate) struct CustomLocation {
     /// Latitude in degrees, −90 to 90; north is positive.
     pub(crate) latitude: Option<f64>,
     /// Longitude in degrees, −180 to 180; east is positive.
@@ -145,11 +145,11 @@ impl<'de> Visitor<'de> for NamesVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut names: A) -> Result<LocationNames, A::Error> {
-        let mut several = Vec::new();
+        let mut list = Vec::new();
         while let Some(name) = names.next_element()? {
-            several.push(name);
+            list.push(name);
         }
-        Ok(LocationNames::Several(several))
+        Ok(LocationNames::Several(list))
     }
 }
 

@@ -92,7 +92,7 @@ impl StepSpec {
     }
 
     /// The keys about the required version that are set, with their spans.
-    pub(crate) fn keys_of_requirement(&self) -> impl Iterator<Item = (&'static str, SourceRange)> {
+    pub(crate) fn requirement_keys(&self) -> impl Iterator<Item = (&'static str, SourceRange)> {
         let keys = [
             ("requires", self.requires.as_ref().map(Spanned::span)),
             ("keep", self.keep.as_ref().map(Spanned::span)),

@@ -11,30 +11,30 @@ use serde::de::{
 use serde::{Deserializer, forward_to_deserialize_any};
 use serde_spanned::de::{SpannedDeserializer, is_spanned};
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 use edgelag_base::math::normalize_zero;
 
 use super::read_error::{ReadError, ReadErrorKind};
-use super::skipped::Skipped;
+use super::skipped::SkipSet;
 use super::tree::{Entry, Node, Table, Value};
 
 /// Parses a quantity with its unit, such as `30s`, outside of a document.
 ///
 /// # Errors
 /// The text is not a valid `T`.
-pub fn parse_quantity<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
-    T::deserialize(StrDeserializer::new(text)).map_err(ReadError::into_problem)
+pub fn parse_quantity<T: DeserializeOwned>(text: &str) -> Result<T, InputError> {
+    T::deserialize(StrDeserializer::new(text)).map_err(ReadError::into_input_error)
 }
 
 /// Deserializes a node, without the parts below it that are already reported as errors.
 #[derive(Clone, Copy)]
 pub(super) struct NodeDeserializer<'a> {
     node: &'a Node,
-    skipped: &'a Skipped,
+    skipped: &'a SkipSet,
 }
 
 impl<'a> NodeDeserializer<'a> {
-    pub(super) fn new(node: &'a Node, skipped: &'a Skipped) -> Self {
+    pub(super) fn new(node: &'a Node, skipped: &'a SkipSet) -> Self {
         Self { node, skipped }
     }
 
@@ -56,28 +56,28 @@ impl<'a> NodeDeserializer<'a> {
 
     /// Reads a table that selects one of the `known` alternatives of an enum. Fails unless the
     /// table has exactly one entry.
-    fn read_single_choice(
+    fn enum_access(
         self,
         table: &'a Table,
-        known: &'static [&'static str],
-    ) -> Result<ChoiceWithValue<'a>, ReadError> {
+        variants: &'static [&'static str],
+    ) -> Result<TableVariant<'a>, ReadError> {
         let mut entries = self.remaining_entries(table);
         let Some((index, entry)) = entries.next() else {
-            let error = ReadError::mismatch(one_of(known), "an empty table");
+            let error = ReadError::mismatch(describe_choices(variants), "an empty table");
             return Err(error.with_default_span(&self.node.span));
         };
 
         if let Some((second_index, second)) = entries.next() {
             // If either key is not an alternative at all, "unknown key" is the more useful error.
-            check_key(entry, index, known)?;
-            check_key(second, second_index, known)?;
+            check_key(entry, index, variants)?;
+            check_key(second, second_index, variants)?;
 
             let first = entry.key_span.clone();
-            let error = ReadError::new(ReadErrorKind::SeveralChoices { first });
+            let error = ReadError::new(ReadErrorKind::MultipleVariants { first });
             return Err(error.with_default_span(&second.key_span));
         }
 
-        Ok(ChoiceWithValue {
+        Ok(TableVariant {
             entry,
             index,
             skipped: self.skipped.child(index),
@@ -86,15 +86,19 @@ impl<'a> NodeDeserializer<'a> {
 }
 
 /// Checks that the entry at `index` of its table has a known key.
-fn check_key(entry: &Entry, index: usize, known: &'static [&'static str]) -> Result<(), ReadError> {
-    if known.contains(&entry.key.as_str()) {
+fn check_key(
+    entry: &Entry,
+    index: usize,
+    known_keys: &'static [&'static str],
+) -> Result<(), ReadError> {
+    if known_keys.contains(&entry.key.as_str()) {
         return Ok(());
     }
-    let error = ReadError::unknown_field(&entry.key, known);
+    let error = ReadError::unknown_field(&entry.key, known_keys);
     Err(error.with_default_span(&entry.key_span).in_child(index))
 }
 
-fn one_of(choices: &[&str]) -> String {
+fn describe_choices(choices: &[&str]) -> String {
     match choices {
         [only] => format!("`{only}`"),
         _ => format!("one of `{}`", choices.join("`, `")),
@@ -111,8 +115,8 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
             Value::Float(number) => visitor.visit_f64(normalize_zero(*number)),
             Value::Boolean(flag) => visitor.visit_bool(*flag),
             Value::Datetime(_) => {
-                let found = Unexpected::Other("a date");
-                Err(ReadError::invalid_type(found, &visitor))
+                let unexpected = Unexpected::Other("a date");
+                Err(ReadError::invalid_type(unexpected, &visitor))
             }
             Value::Array(items) => visitor.visit_seq(ArrayAccess {
                 items,
@@ -178,9 +182,12 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         visitor: V,
     ) -> Result<V::Value, ReadError> {
         let result = match &self.node.value {
-            Value::String(name) => visitor.visit_enum(BareChoice { name }),
-            Value::Table(table) => visitor.visit_enum(self.read_single_choice(table, variants)?),
-            other => Err(ReadError::mismatch(one_of(variants), other.kind())),
+            Value::String(name) => visitor.visit_enum(BareVariant { name }),
+            Value::Table(table) => visitor.visit_enum(self.enum_access(table, variants)?),
+            other => Err(ReadError::mismatch(
+                describe_choices(variants),
+                other.kind(),
+            )),
         };
         result.map_err(|error| error.with_default_span(&self.node.span))
     }
@@ -215,7 +222,7 @@ impl IntoDeserializer<'_, ReadError> for NodeDeserializer<'_> {
 /// Gives serde the elements of an array that are not skipped.
 struct ArrayAccess<'a> {
     items: &'a [Node],
-    skipped: &'a Skipped,
+    skipped: &'a SkipSet,
     /// The index of the first element that has not been read.
     next: usize,
 }
@@ -245,7 +252,7 @@ impl<'de> SeqAccess<'de> for ArrayAccess<'_> {
 /// Gives serde the entries of a table that are neither skipped nor switched off.
 struct TableAccess<'a> {
     table: &'a Table,
-    skipped: &'a Skipped,
+    skipped: &'a SkipSet,
     /// The index of the first entry whose value has not been read.
     next: usize,
 }
@@ -255,7 +262,7 @@ impl TableAccess<'_> {
     fn locate_unknown_key(&self, error: ReadError) -> ReadError {
         let is_unknown = matches!(
             error.kind(),
-            ReadErrorKind::UnknownKey { .. } | ReadErrorKind::UnknownChoice { .. }
+            ReadErrorKind::UnknownKey { .. } | ReadErrorKind::UnknownVariant { .. }
         );
         if !is_unknown || !error.path().is_empty() || self.next >= self.table.len() {
             return error;
@@ -339,7 +346,7 @@ impl<'de> Deserializer<'de> for KeyDeserializer<'_> {
         visitor: V,
     ) -> Result<V::Value, ReadError> {
         let name = &self.entry.key;
-        visitor.visit_enum(BareChoice { name })
+        visitor.visit_enum(BareVariant { name })
     }
 
     forward_to_deserialize_any! {
@@ -349,20 +356,20 @@ impl<'de> Deserializer<'de> for KeyDeserializer<'_> {
 }
 
 /// An alternative of an enum that is written without a value, such as `"lru"`.
-struct BareChoice<'a> {
+struct BareVariant<'a> {
     name: &'a str,
 }
 
-impl BareChoice<'_> {
-    fn missing_value(&self) -> ReadError {
+impl BareVariant<'_> {
+    fn missing_value_error(&self) -> ReadError {
         let name = self.name;
-        Problem::new(format!("the choice `{name}` needs a value"))
+        InputError::new(format!("the choice `{name}` needs a value"))
             .help(format!("use {{ {name} = … }}"))
             .into()
     }
 }
 
-impl<'de> EnumAccess<'de> for BareChoice<'_> {
+impl<'de> EnumAccess<'de> for BareVariant<'_> {
     type Error = ReadError;
     type Variant = Self;
 
@@ -373,11 +380,11 @@ impl<'de> EnumAccess<'de> for BareChoice<'_> {
 }
 
 /// Reads the value that the choice lacks, which succeeds only if that value is optional.
-impl<'de> Deserializer<'de> for BareChoice<'_> {
+impl<'de> Deserializer<'de> for BareVariant<'_> {
     type Error = ReadError;
 
     fn deserialize_any<V: Visitor<'de>>(self, _visitor: V) -> Result<V::Value, ReadError> {
-        Err(self.missing_value())
+        Err(self.missing_value_error())
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
@@ -390,7 +397,7 @@ impl<'de> Deserializer<'de> for BareChoice<'_> {
     }
 }
 
-impl<'de> VariantAccess<'de> for BareChoice<'_> {
+impl<'de> VariantAccess<'de> for BareVariant<'_> {
     type Error = ReadError;
 
     fn unit_variant(self) -> Result<(), ReadError> {
@@ -406,7 +413,7 @@ impl<'de> VariantAccess<'de> for BareChoice<'_> {
         _length: usize,
         _visitor: V,
     ) -> Result<V::Value, ReadError> {
-        Err(self.missing_value())
+        Err(self.missing_value_error())
     }
 
     fn struct_variant<V: Visitor<'de>>(
@@ -414,21 +421,21 @@ impl<'de> VariantAccess<'de> for BareChoice<'_> {
         _fields: &'static [&'static str],
         _visitor: V,
     ) -> Result<V::Value, ReadError> {
-        Err(self.missing_value())
+        Err(self.missing_value_error())
     }
 }
 
 /// An alternative of an enum that is written as a table with one entry, such as `{ zipf = 0.99 }`.
-struct ChoiceWithValue<'a> {
+struct TableVariant<'a> {
     entry: &'a Entry,
     /// The position of the entry in its table. It is not always 0, because skipped entries may come
     /// before it.
     index: usize,
     /// What to skip of the entry's value.
-    skipped: &'a Skipped,
+    skipped: &'a SkipSet,
 }
 
-impl<'a> ChoiceWithValue<'a> {
+impl<'a> TableVariant<'a> {
     fn value(&self) -> NodeDeserializer<'a> {
         NodeDeserializer::new(&self.entry.node, self.skipped)
     }
@@ -437,11 +444,11 @@ impl<'a> ChoiceWithValue<'a> {
     fn add_context(&self, error: ReadError) -> ReadError {
         error
             .with_default_span(&self.entry.node.span)
-            .in_alternative(self.index)
+            .in_variant(self.index)
     }
 }
 
-impl<'de> EnumAccess<'de> for ChoiceWithValue<'_> {
+impl<'de> EnumAccess<'de> for TableVariant<'_> {
     type Error = ReadError;
     type Variant = Self;
 
@@ -453,7 +460,7 @@ impl<'de> EnumAccess<'de> for ChoiceWithValue<'_> {
     }
 }
 
-impl<'de> VariantAccess<'de> for ChoiceWithValue<'_> {
+impl<'de> VariantAccess<'de> for TableVariant<'_> {
     type Error = ReadError;
 
     /// `{ lru = {} }` is another way to write `"lru"`.
@@ -463,9 +470,9 @@ impl<'de> VariantAccess<'de> for ChoiceWithValue<'_> {
         }
 
         let name = &self.entry.key;
-        let problem = Problem::new(format!("the choice `{name}` takes no value"))
+        let error = InputError::new(format!("the choice `{name}` takes no value"))
             .help(format!("use \"{name}\""));
-        Err(self.add_context(problem.into()))
+        Err(self.add_context(error.into()))
     }
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ReadError> {

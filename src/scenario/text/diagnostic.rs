@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 
 /// A range of offsets in a [`SourceMap`](super::SourceMap).
 pub type SourceRange = Range<usize>;
@@ -82,9 +82,9 @@ impl Diagnostic {
     }
 
     /// The error for a problem with the value at `span`.
-    pub(crate) fn from_problem(problem: Problem, span: SourceRange) -> Self {
-        let mut diagnostic = Self::unlabeled(problem.message, span);
-        diagnostic.help.extend(problem.help);
+    pub(crate) fn from_input_error(error: InputError, span: SourceRange) -> Self {
+        let mut diagnostic = Self::unlabeled(error.message, span);
+        diagnostic.help.extend(error.help);
         diagnostic
     }
 
@@ -233,8 +233,8 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
     candidates
         .iter()
         .map(C::as_ref)
-        .filter_map(|candidate| Some((candidate, typing_errors(&name, candidate)?)))
-        .min_by_key(|&(_, errors)| errors)
+        .filter_map(|candidate| Some((candidate, typo_distance(&name, candidate)?)))
+        .min_by_key(|&(_, distance)| distance)
         .map(|(candidate, _)| candidate)
 }
 
@@ -242,7 +242,7 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
 ///
 /// Returns `None` if the distance is too large for a misspelling. A misspelling may have one error
 /// for every three characters, but always one and never more than three.
-fn typing_errors(name: &str, candidate: &str) -> Option<usize> {
+fn typo_distance(name: &str, candidate: &str) -> Option<usize> {
     let length = name.chars().count();
     let max_distance = (length / 3).clamp(1, 3);
 
@@ -263,11 +263,11 @@ fn typing_errors(name: &str, candidate: &str) -> Option<usize> {
 
 /// The help for an unknown name. It suggests the most similar known name, or lists all known names
 /// if none is similar. `plural` is the noun for that list, such as "keys".
-pub fn suggestion<C: AsRef<str>>(name: &str, known: &[C], plural: &str) -> String {
-    if let Some(similar) = nearest(name, known) {
+pub fn suggestion<C: AsRef<str>>(name: &str, candidates: &[C], plural: &str) -> String {
+    if let Some(similar) = nearest(name, candidates) {
         return format!("did you mean `{similar}`?");
     }
 
-    let names: Vec<&str> = known.iter().map(C::as_ref).collect();
+    let names: Vec<&str> = candidates.iter().map(C::as_ref).collect();
     format!("available {plural}: {}", names.join(", "))
 }

@@ -73,9 +73,9 @@ impl Document {
                 sources: redact(name, &document.sources),
                 ..document
             }),
-            Err(failure) => Err(LoadError {
-                sources: redact(name, &failure.sources),
-                ..failure
+            Err(error) => Err(LoadError {
+                sources: redact(name, &error.sources),
+                ..error
             }),
         }
     }
@@ -86,7 +86,7 @@ impl Document {
     }
 
     /// Joins errors in this document with its texts, so that they can be shown.
-    pub(crate) fn failure(&self, diagnostics: impl Into<Diagnostics>) -> LoadError {
+    pub(crate) fn load_error(&self, diagnostics: impl Into<Diagnostics>) -> LoadError {
         let errors = diagnostics
             .into()
             .into_iter()
@@ -105,14 +105,14 @@ impl Document {
         }
 
         let path = entries_leading_to(&self.root, &error.primary.span);
-        let [_, namespace, within @ .., setting] = &path[..] else {
+        let [_, namespace, parents @ .., setting] = &path[..] else {
             return error;
         };
-        let mut tables = within.iter().rev().chain([namespace]);
-        let own = tables.find_map(|table| self.last_user_value(&table.node));
-        error.primary.span = own.unwrap_or(&namespace.key_span).clone();
+        let mut tables = parents.iter().rev().chain([namespace]);
+        let override_span = tables.find_map(|table| self.last_user_value(&table.node));
+        error.primary.span = override_span.unwrap_or(&namespace.key_span).clone();
 
-        let key = within
+        let key = parents
             .iter()
             .chain([setting])
             .map(|entry| quoted(&entry.key))
@@ -183,7 +183,7 @@ impl Document {
         origin: &str,
         prefix: &str,
         list: &str,
-    ) -> Result<WrittenList, Diagnostics> {
+    ) -> Result<ParsedList, Diagnostics> {
         let text = format!("{prefix}{list}");
         let text_start = self.sources.add(origin, text.as_str());
         check_text(&text).map_err(|error| error.shifted(text_start))?;
@@ -195,7 +195,7 @@ impl Document {
             items.push(parse_assigned_value(item, item_start)?);
             item_start += item.len() + ",".len();
         }
-        Ok(WrittenList {
+        Ok(ParsedList {
             prefix_span: text_start..list_start,
             span: list_start..list_start + list.len(),
             items,
@@ -228,15 +228,15 @@ impl Document {
         text: &str,
         part: &Range<usize>,
     ) -> SourceRange {
-        let written = match self.sources.locate(span) {
-            Some(located) => &located.text[located.range],
+        let literal = match self.sources.locate(span) {
+            Some(source) => &source.text[source.range],
             None => "",
         };
-        let Some(opening_quotes) = written.find(text) else {
+        let Some(quote_len) = literal.find(text) else {
             return span.clone();
         };
 
-        let text_start = span.start + opening_quotes;
+        let text_start = span.start + quote_len;
         text_start + part.start..text_start + part.end
     }
 
@@ -273,7 +273,7 @@ impl Document {
     }
 
     /// The span of the value at a dotted path, or the start of the text if there is no value.
-    pub(crate) fn span_of(&self, path: &str) -> SourceRange {
+    pub(crate) fn span_at(&self, path: &str) -> SourceRange {
         self.get(path).map_or(TEXT_START, |node| node.span.clone())
     }
 
@@ -399,7 +399,7 @@ pub(crate) fn split_assignment(assignment: &str) -> Option<(&str, &str)> {
 }
 
 /// The result of [`Document::parse_list`].
-pub(crate) struct WrittenList {
+pub(crate) struct ParsedList {
     pub(crate) prefix_span: SourceRange,
     pub(crate) span: SourceRange,
     /// At least one.
@@ -443,7 +443,7 @@ fn parse_assigned_value(text: &str, offset: usize) -> Result<Node, Diagnostics> 
             node.shift(span.start);
             Ok(node)
         }
-        Err(errors) if is_meant_as_toml(value) => Err(errors.shifted(span.start)),
+        Err(errors) if looks_like_toml(value) => Err(errors.shifted(span.start)),
         Err(_) => Ok(Node {
             span,
             value: Value::String(value.to_owned()),
@@ -451,7 +451,7 @@ fn parse_assigned_value(text: &str, offset: usize) -> Result<Node, Diagnostics> 
     }
 }
 
-fn is_meant_as_toml(value: &str) -> bool {
+fn looks_like_toml(value: &str) -> bool {
     value.starts_with(['[', '{', '"', '\'']) || looks_like_number(value)
 }
 

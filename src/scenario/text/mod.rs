@@ -40,6 +40,6 @@ pub use name::{check_name, escape, is_hidden, quoted};
 pub use notice::{Notice, Severity};
 pub(crate) use path::{KeyPath, Segment, dotted, missing_element, parse_quoted_path};
 pub(crate) use source::line_number;
-pub use source::{Files, LoadError, Located, SourceMap};
+pub use source::{Files, LoadError, SourceMap, SourceSpan};
 pub use tree::{Entry, Node, Table, Value};
 pub(crate) use tree::{element_index, element_key};

@@ -3,51 +3,51 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 pub use edgelag_base::words::quoted;
 
 /// Maximum length of a name, in characters.
-const LENGTH_LIMIT: usize = 64;
+const MAX_NAME_CHARS: usize = 64;
 
 /// Checks a name that appears in tables, charts and pages. It may contain any visible characters:
 /// it is escaped on output, and no file is named after it.
 ///
 /// # Errors
 /// The name is empty, too long, a path or `*`, or could look like another name.
-pub fn check_name(name: &str) -> Result<(), Problem> {
+pub fn check_name(name: &str) -> Result<(), InputError> {
     if name.is_empty() {
-        return Err(Problem::new("a name cannot be empty"));
+        return Err(InputError::new("a name cannot be empty"));
     }
 
     let length = name.chars().count();
-    if length > LENGTH_LIMIT {
-        return Err(Problem::new(format!(
-            "a name can have at most {LENGTH_LIMIT} characters, but this one has {length}"
+    if length > MAX_NAME_CHARS {
+        return Err(InputError::new(format!(
+            "a name can have at most {MAX_NAME_CHARS} characters, but this one has {length}"
         )));
     }
 
     if is_path(name) {
-        return Err(Problem::new(format!(
+        return Err(InputError::new(format!(
             "`{}` is a path and cannot be used as a name",
             escape(name)
         )));
     }
     if name == "*" {
-        return Err(Problem::new(
+        return Err(InputError::new(
             "`*` stands for all locations and cannot be used as a name",
         ));
     }
     if name.trim() != name {
-        return Err(Problem::new(format!(
+        return Err(InputError::new(format!(
             "the name `{}` starts or ends with a space",
             escape(name)
         )));
     }
 
     for character in name.chars() {
-        if let Some(kind) = invalid_kind(character) {
-            return Err(Problem::new(format!(
-                "{kind} U+{:04X} in the name `{}`",
+        if let Some(category) = forbidden_category(character) {
+            return Err(InputError::new(format!(
+                "{category} U+{:04X} in the name `{}`",
                 u32::from(character),
                 escape(name)
             )));
@@ -68,13 +68,13 @@ fn is_path(name: &str) -> bool {
 /// Finds names that differ only in capitalization.
 #[derive(Default)]
 pub(crate) struct SimilarNames<'a> {
-    by_lower_case: BTreeMap<String, &'a str>,
+    by_lowercase: BTreeMap<String, &'a str>,
 }
 
 impl<'a> SimilarNames<'a> {
     /// Adds a name. Returns an earlier name that differs from it at most in case.
-    pub(crate) fn add(&mut self, name: &'a str) -> Option<&'a str> {
-        match self.by_lower_case.entry(name.to_lowercase()) {
+    pub(crate) fn insert(&mut self, name: &'a str) -> Option<&'a str> {
+        match self.by_lowercase.entry(name.to_lowercase()) {
             Entry::Occupied(earlier) => Some(earlier.get()),
             Entry::Vacant(vacant) => {
                 vacant.insert(name);
@@ -85,7 +85,7 @@ impl<'a> SimilarNames<'a> {
 }
 
 /// What to call a character that a name cannot contain; `None` if it is allowed.
-fn invalid_kind(character: char) -> Option<&'static str> {
+fn forbidden_category(character: char) -> Option<&'static str> {
     if character.is_control() {
         return Some("control character");
     }
@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ordinary_names_are_valid() {
+    fn accepts_ordinary_names() {
         for name in [
             "FRA", "edge 7", "=SUM(A1)", "-1", "Köln", "東京", "$HOME", "a.b", "</b>", "🦊",
         ] {
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn unsafe_names_are_rejected() {
+    fn rejects_unsafe_names() {
         let message = |name: &str| check_name(name).unwrap_err().to_string();
         assert_eq!(message(""), "a name cannot be empty");
         assert_eq!(

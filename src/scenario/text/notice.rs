@@ -26,12 +26,12 @@ impl Notice {
     /// key, it points at the nearest enclosing table that the user wrote.
     pub(crate) fn warning(message: String, key: &str, document: &Document) -> Notice {
         let tables = key.rmatch_indices('.').map(|(end, _)| &key[..end]);
-        let written = std::iter::once(key)
+        let user_span = std::iter::once(key)
             .chain(tables)
-            .map(|path| document.span_of(path))
+            .map(|path| document.span_at(path))
             .find(|span| !span.is_empty() && !document.is_in_preset(span));
 
-        match written {
+        match user_span {
             Some(span) => Notice {
                 severity: Severity::Warning,
                 diagnostic: Diagnostic::unlabeled(message, span),

@@ -10,7 +10,7 @@ use super::tree::{Entry, Node, Table, Value, element_index};
 
 /// The maximum number of keys in a path. No scenario needs as many, and the limit keeps recursive
 /// walks of the tree from overflowing the stack.
-const DEPTH_LIMIT: usize = 40;
+const MAX_DEPTH: usize = 40;
 
 /// A key of a path, or the number of an array element.
 #[derive(Clone, Debug, PartialEq)]
@@ -54,8 +54,8 @@ pub(crate) fn parse_path(text: &str, offset: usize) -> Result<Vec<Segment>, Diag
         };
         segments.push(parse_segment(&text[start..end], offset + start)?);
 
-        if segments.len() > DEPTH_LIMIT {
-            let message = format!("a path can have at most {DEPTH_LIMIT} keys");
+        if segments.len() > MAX_DEPTH {
+            let message = format!("a path can have at most {MAX_DEPTH} keys");
             return Err(Diagnostic::unlabeled(message, offset..offset + text.len()));
         }
         if end == text.len() {
@@ -87,37 +87,37 @@ fn parse_segment(text: &str, offset: usize) -> Result<Segment, Diagnostic> {
     const WILDCARD_HELP: &str = "list each key; to change several keys together, set them in a \
                                  variant: [variant.NAME]";
 
-    let written = text.trim();
+    let raw_key = text.trim();
     let span = trimmed_span(text, offset);
-    if written.is_empty() {
+    if raw_key.is_empty() {
         let message = "the path has an empty key";
         return Err(Diagnostic::new_with_help(message, span, SYNTAX_HELP));
     }
 
-    if written.starts_with(['"', '\'']) {
-        let Ok(Value::String(key)) = parse_value(written).map(|node| node.value) else {
+    if raw_key.starts_with(['"', '\'']) {
+        let Ok(Value::String(key)) = parse_value(raw_key).map(|node| node.value) else {
             let message = "the quoted key is not closed";
             return Err(Diagnostic::new_with_help(message, span, SYNTAX_HELP));
         };
         return Ok(Segment { key, span });
     }
 
-    if written.contains('*') {
+    if raw_key.contains('*') {
         let message = "wildcards are not supported in keys";
         return Err(Diagnostic::new_with_help(message, span, WILDCARD_HELP));
     }
-    if !written.chars().all(is_allowed_without_quotes) {
+    if !raw_key.chars().all(is_bare_key_char) {
         return Err(Diagnostic::new_with_help(
             "the key needs quotes",
             span,
             SYNTAX_HELP,
         ));
     }
-    let key = written.to_owned();
+    let key = raw_key.to_owned();
     Ok(Segment { key, span })
 }
 
-fn is_allowed_without_quotes(character: char) -> bool {
+fn is_bare_key_char(character: char) -> bool {
     character.is_alphanumeric() || matches!(character, '-' | '_')
 }
 
@@ -199,7 +199,7 @@ pub(super) fn put(root: &mut Node, path: &[Segment], value: Node) -> Result<(), 
 
     if let Value::Table(table) = &mut node.value {
         // The key is replaced, too, so that errors point to the assignment.
-        table.put(last.to_entry(value));
+        table.insert(last.to_entry(value));
     } else {
         *get_or_create_child(node, key, last)? = value;
     }

@@ -5,7 +5,7 @@ const LABEL: &str = "Question:";
 /// Extracts the question from the comment at the top of a scenario, as one line. The question is
 /// the paragraph after `# Question:`, or else the first sentence of the comment.
 pub(super) fn question(text: &str) -> Option<String> {
-    let comment = top_comment(text);
+    let comment = header_comment(text);
     let question = question_paragraph(&comment).unwrap_or_else(|| first_sentence(&comment));
     if question.is_empty() {
         return None;
@@ -15,7 +15,7 @@ pub(super) fn question(text: &str) -> Option<String> {
 
 /// The lines of the comment at the top, without their `#`. The line that names the schema for
 /// editors is left out.
-fn top_comment(text: &str) -> Vec<&str> {
+fn header_comment(text: &str) -> Vec<&str> {
     text.lines()
         .map_while(|line| line.strip_prefix('#'))
         .filter(|line| !line.starts_with(":schema"))
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_question_is_the_paragraph_after_its_label() {
+    fn extracts_labeled_paragraph() {
         let text = "\
 #:schema s.json
 # One workload.
@@ -87,7 +87,7 @@ seed = 1
     }
 
     #[test]
-    fn without_a_label_the_question_is_the_first_sentence() {
+    fn falls_back_to_first_sentence() {
         assert_eq!(
             question("# My store. It is\n# slow.\nseed = 1\n").unwrap(),
             "My store."

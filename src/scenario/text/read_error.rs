@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::de::{Error, Expected, Unexpected};
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 
 use super::diagnostic::{Diagnostic, SourceRange, TEXT_START, nearest, suggestion};
 
@@ -33,7 +33,7 @@ pub(super) enum ReadErrorKind {
         name: String,
         known: &'static [&'static str],
     },
-    UnknownChoice {
+    UnknownVariant {
         name: String,
         known: &'static [&'static str],
     },
@@ -49,11 +49,11 @@ pub(super) enum ReadErrorKind {
         found: &'static str,
     },
     /// More than one alternative of an enum.
-    SeveralChoices {
+    MultipleVariants {
         first: SourceRange,
     },
     /// Any other error, usually from the checks of the deserialized type.
-    Other(Problem),
+    Other(InputError),
 }
 
 /// One step down the tree.
@@ -63,7 +63,7 @@ pub(super) struct PathStep {
     pub(super) index: usize,
     /// Whether the step leads from an enum to its selected alternative, such as `zipf` in `{ zipf =
     /// 0.99 }`. Skipping only that entry would leave an invalid, empty enum.
-    pub(super) is_alternative: bool,
+    pub(super) is_variant: bool,
 }
 
 impl ReadError {
@@ -106,7 +106,7 @@ impl ReadError {
     pub(super) fn in_child(mut self, index: usize) -> Self {
         self.0.reversed_path.push(PathStep {
             index,
-            is_alternative: false,
+            is_variant: false,
         });
         self
     }
@@ -114,10 +114,10 @@ impl ReadError {
     /// Records that the error comes from the entry at `index`, which is the selected alternative of
     /// an enum.
     #[cold]
-    pub(super) fn in_alternative(mut self, index: usize) -> Self {
+    pub(super) fn in_variant(mut self, index: usize) -> Self {
         self.0.reversed_path.push(PathStep {
             index,
-            is_alternative: true,
+            is_variant: true,
         });
         self
     }
@@ -136,16 +136,16 @@ impl ReadError {
     }
 
     /// Converts the error for use without a document, where spans and paths have no meaning.
-    pub(super) fn into_problem(self) -> Problem {
+    pub(super) fn into_input_error(self) -> InputError {
         match self.0.kind {
-            ReadErrorKind::Other(problem) => problem,
-            _ => Problem::new(self.to_string()),
+            ReadErrorKind::Other(error) => error,
+            _ => InputError::new(self.to_string()),
         }
     }
 
     /// Converts the error to a diagnostic. `node` and `parent` are the names that its labels use
     /// for the wrong node and for the table or array around that node.
-    pub(super) fn explain(&self, node: &str, parent: &str) -> Diagnostic {
+    pub(super) fn to_diagnostic(&self, node: &str, parent: &str) -> Diagnostic {
         let span = self.0.span.clone().unwrap_or(TEXT_START);
         let subject = if self.0.is_in_key {
             format!("a key of {parent}")
@@ -163,7 +163,7 @@ impl ReadError {
                 Diagnostic::new_with_help(format!("unknown key `{name}`"), span, help)
                     .with_label(format!("not a key of {parent}"))
             }
-            ReadErrorKind::UnknownChoice { name, known } => {
+            ReadErrorKind::UnknownVariant { name, known } => {
                 let help = suggestion(name, known, "choices");
                 Diagnostic::new_with_help(format!("unknown choice `{name}`"), span, help)
                     .with_label(format!("not a choice for {node}"))
@@ -180,14 +180,14 @@ impl ReadError {
             }
             ReadErrorKind::NotATable { keys, found } => {
                 Diagnostic::new(format!("expected a table, found {found}"), span, subject)
-                    .with_help(how_to_write_table(keys))
+                    .with_help(table_syntax_help(keys))
             }
-            ReadErrorKind::SeveralChoices { first } => {
+            ReadErrorKind::MultipleVariants { first } => {
                 Diagnostic::new("more than one choice", span, "a second choice")
                     .with_secondary(first.clone(), format!("already chosen for {node}"))
             }
-            ReadErrorKind::Other(problem) => {
-                Diagnostic::from_problem(problem.clone(), span).with_label(subject)
+            ReadErrorKind::Other(error) => {
+                Diagnostic::from_input_error(error.clone(), span).with_label(subject)
             }
         }
     }
@@ -213,24 +213,24 @@ fn is_namespace(node: &str) -> bool {
         .is_some_and(|name| !name.contains('.'))
 }
 
-fn how_to_write_table(keys: &[&str]) -> String {
+fn table_syntax_help(keys: &[&str]) -> String {
     match keys.first() {
         Some(first) => format!("use {{ {first} = … }}; available keys: {}", keys.join(", ")),
         None => "use {}".to_owned(),
     }
 }
 
-impl From<Problem> for ReadError {
-    fn from(problem: Problem) -> Self {
-        Self::new(ReadErrorKind::Other(problem))
+impl From<InputError> for ReadError {
+    fn from(error: InputError) -> Self {
+        Self::new(ReadErrorKind::Other(error))
     }
 }
 
 impl Error for ReadError {
-    /// When a type rejects its value with a [`Problem`], serde hands over only the displayed text.
+    /// When a type rejects its value with a [`InputError`], serde hands over only the displayed text.
     /// This function splits that text into message and help again.
     fn custom<T: fmt::Display>(message: T) -> Self {
-        Problem::from_displayed(&message.to_string()).into()
+        InputError::from_displayed(&message.to_string()).into()
     }
 
     fn invalid_type(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
@@ -252,7 +252,7 @@ impl Error for ReadError {
     }
 
     fn unknown_variant(variant: &str, expected: &'static [&'static str]) -> Self {
-        Self::new(ReadErrorKind::UnknownChoice {
+        Self::new(ReadErrorKind::UnknownVariant {
             name: variant.to_owned(),
             known: expected,
         })
@@ -332,7 +332,7 @@ fn integer_range(rust_type: &str) -> Option<String> {
 
 impl fmt::Display for ReadError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.explain("the value", "the table").message)
+        formatter.write_str(&self.to_diagnostic("the value", "the table").message)
     }
 }
 

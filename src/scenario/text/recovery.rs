@@ -7,13 +7,13 @@ use super::deserializer::NodeDeserializer;
 use super::diagnostic::{Diagnostic, Diagnostics};
 use super::name::quoted;
 use super::read_error::{PathStep, ReadError, ReadErrorKind};
-use super::skipped::Skipped;
+use super::skipped::SkipSet;
 use super::tree::{Node, Value, element_key};
 
 /// Maximum number of errors.
-const ERROR_LIMIT: usize = 50;
+const MAX_ERRORS: usize = 50;
 /// Maximum number of values that are read again, over all passes.
-const REREAD_LIMIT: usize = 200_000;
+const NODE_VISIT_BUDGET: usize = 200_000;
 
 impl Node {
     /// Deserializes this part of a document.
@@ -34,9 +34,9 @@ pub(super) fn deserialize<T: DeserializeOwned>(
     root_path: Option<&str>,
 ) -> Result<T, Diagnostics> {
     // Each error costs another pass over the tree.
-    let limit = (REREAD_LIMIT / root.size()).clamp(1, ERROR_LIMIT);
+    let limit = (NODE_VISIT_BUDGET / root.node_count()).clamp(1, MAX_ERRORS);
 
-    let mut skipped = Skipped::default();
+    let mut skipped = SkipSet::default();
     let mut diagnostics = Vec::new();
     while diagnostics.len() < limit {
         let error = match T::deserialize(NodeDeserializer::new(root, &skipped)) {
@@ -45,8 +45,8 @@ pub(super) fn deserialize<T: DeserializeOwned>(
             Err(error) => error.with_default_span(&root.span),
         };
 
-        if !is_consequence(&error, root, &skipped) {
-            diagnostics.push(explain(&error, root, root_path));
+        if !is_cascading_error(&error, root, &skipped) {
+            diagnostics.push(build_diagnostic(&error, root, root_path));
         }
 
         // Without anything new to skip, the next pass would find the same error.
@@ -62,14 +62,14 @@ pub(super) fn deserialize<T: DeserializeOwned>(
 /// whole enum is skipped, because an enum without an alternative would be invalid again.
 fn path_to_skip(error: &ReadError) -> Vec<PathStep> {
     let mut path = error.path();
-    while path.last().is_some_and(|step| step.is_alternative) {
+    while path.last().is_some_and(|step| step.is_variant) {
         path.pop();
     }
     path
 }
 
 /// Whether the error arises only because a part with an earlier error was skipped.
-fn is_consequence(error: &ReadError, root: &Node, skipped: &Skipped) -> bool {
+fn is_cascading_error(error: &ReadError, root: &Node, skipped: &SkipSet) -> bool {
     let path = error.path();
     let skipped = skipped.descendant(&path);
     if !skipped.skips_descendants() {
@@ -84,17 +84,17 @@ fn is_consequence(error: &ReadError, root: &Node, skipped: &Skipped) -> bool {
             })
         }
         // Skipping cannot make a name unknown.
-        (ReadErrorKind::UnknownKey { .. } | ReadErrorKind::UnknownChoice { .. }, _) => false,
+        (ReadErrorKind::UnknownKey { .. } | ReadErrorKind::UnknownVariant { .. }, _) => false,
         _ => true,
     }
 }
 
-fn explain(error: &ReadError, root: &Node, root_path: Option<&str>) -> Diagnostic {
+fn build_diagnostic(error: &ReadError, root: &Node, root_path: Option<&str>) -> Diagnostic {
     let path = error.path();
     let parent_path = &path[..path.len().saturating_sub(1)];
-    let mut diagnostic = error.explain(
-        &name_of_node(root, root_path, &path),
-        &name_of_node(root, root_path, parent_path),
+    let mut diagnostic = error.to_diagnostic(
+        &display_name(root, root_path, &path),
+        &display_name(root, root_path, parent_path),
     );
 
     // A key that is written in the text can only be reported as missing if its value is "off".
@@ -120,7 +120,7 @@ fn node_at<'a>(root: &'a Node, path: &[PathStep]) -> &'a Node {
 }
 
 /// What messages call the node at `path`: its dotted path, in the notation of `--set`.
-fn name_of_node(root: &Node, root_path: Option<&str>, path: &[PathStep]) -> String {
+fn display_name(root: &Node, root_path: Option<&str>, path: &[PathStep]) -> String {
     let mut keys = Vec::new();
     if let Some(root_path) = root_path {
         keys.push(root_path.to_owned());

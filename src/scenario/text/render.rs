@@ -9,14 +9,14 @@ use annotate_snippets::{
 
 use super::diagnostic::{Diagnostic, Label};
 use super::name::{escape, push_escaped};
-use super::source::{LoadError, Located, SourceMap, line_number};
+use super::source::{LoadError, SourceMap, SourceSpan, line_number};
 use super::{Notice, Severity};
 
 /// Maximum length of a message, label or help line, in characters.
-const TEXT_LIMIT: usize = 300;
+const MAX_TEXT_CHARS: usize = 300;
 
 /// Maximum number of errors that are shown.
-const MAX_RENDERED: usize = 20;
+const MAX_RENDERED_ERRORS: usize = 20;
 
 impl LoadError {
     /// Formats the errors in color, with source lines cut to the width of the terminal, if it is
@@ -25,12 +25,12 @@ impl LoadError {
         self.render(&terminal_renderer(width))
     }
 
-    /// Formats up to [`MAX_RENDERED`] errors with their source lines, separated by empty lines. A
+    /// Formats up to [`MAX_RENDERED_ERRORS`] errors with their source lines, separated by empty lines. A
     /// last line says how many errors were left out.
     fn render(&self, renderer: &Renderer) -> String {
         let mut paragraphs = Vec::new();
-        for diagnostic in self.diagnostics.iter().take(MAX_RENDERED) {
-            let title = Level::ERROR.primary_title(escape_and_shorten(&diagnostic.message));
+        for diagnostic in self.diagnostics.iter().take(MAX_RENDERED_ERRORS) {
+            let title = Level::ERROR.primary_title(truncate_and_escape(&diagnostic.message));
             paragraphs.push(render_diagnostic(
                 title,
                 diagnostic,
@@ -97,7 +97,7 @@ fn render_diagnostic(
         };
     }
     for help in &diagnostic.help {
-        group = group.element(Level::HELP.message(escape_and_shorten(help)));
+        group = group.element(Level::HELP.message(truncate_and_escape(help)));
     }
 
     renderer.render(&[group]) + "\n"
@@ -129,11 +129,11 @@ fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excer
 
     let mut excerpts: Vec<Excerpt> = Vec::new();
     for (label, kind) in labels {
-        let Some(Located { name, text, range }) = sources.locate(&label.span) else {
+        let Some(SourceSpan { name, text, range }) = sources.locate(&label.span) else {
             continue;
         };
         let underline = Underline {
-            range: first_line_of(text, range),
+            range: clamp_to_first_line(text, range),
             kind,
             label: label.text.as_deref(),
         };
@@ -166,7 +166,7 @@ impl<'a> Excerpt<'a> {
         for Underline { range, kind, label } in &self.underlines {
             let mut annotation = kind.span(escaped_offset(range.start)..escaped_offset(range.end));
             if let Some(label) = label {
-                annotation = annotation.label(escape_and_shorten(label));
+                annotation = annotation.label(truncate_and_escape(label));
             }
             snippet = snippet.annotation(annotation);
         }
@@ -183,7 +183,7 @@ impl<'a> Excerpt<'a> {
 }
 
 /// The part of a range that lies in the line in which it starts.
-fn first_line_of(text: &str, range: Range<usize>) -> Range<usize> {
+fn clamp_to_first_line(text: &str, range: Range<usize>) -> Range<usize> {
     range.start..range.end.clamp(range.start, line_end(text, range.start))
 }
 
@@ -201,8 +201,8 @@ fn line_end(text: &str, offset: usize) -> usize {
 }
 
 /// The text without control characters, shortened if it is too long.
-fn escape_and_shorten(text: &str) -> String {
-    match text.char_indices().nth(TEXT_LIMIT) {
+fn truncate_and_escape(text: &str) -> String {
+    match text.char_indices().nth(MAX_TEXT_CHARS) {
         Some((end, _)) => format!("{}…", escape(&text[..end])),
         None => escape(text),
     }

@@ -15,11 +15,11 @@ pub type Files<'a> = dyn Fn(&str) -> Result<SourceFile, String> + 'a;
 #[derive(Clone, Debug, Default)]
 pub struct SourceMap {
     /// In ascending order of their start.
-    sources: Vec<MappedText>,
+    sources: Vec<MappedSource>,
 }
 
 #[derive(Clone, Debug)]
-struct MappedText {
+struct MappedSource {
     name: Arc<str>,
     /// Shared, because each case of a scenario has a copy of its document.
     text: Arc<str>,
@@ -29,7 +29,7 @@ struct MappedText {
 
 /// A span, with the text that it belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Located<'a> {
+pub struct SourceSpan<'a> {
     /// The name of the text: a path, `preset:…` or `--set`.
     pub name: &'a str,
     /// The whole text.
@@ -42,7 +42,7 @@ impl SourceMap {
     /// Adds a text and returns its start offset.
     pub(crate) fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> usize {
         let start = self.next_start();
-        self.sources.push(MappedText {
+        self.sources.push(MappedSource {
             name: name.into(),
             text: text.into(),
             start,
@@ -68,7 +68,7 @@ impl SourceMap {
     }
 
     /// Finds the text of a span. Spans after the end of a text belong to its end.
-    pub fn locate(&self, span: &SourceRange) -> Option<Located<'_>> {
+    pub fn locate(&self, span: &SourceRange) -> Option<SourceSpan<'_>> {
         let started_count = self
             .sources
             .partition_point(|source| source.start <= span.start);
@@ -77,7 +77,7 @@ impl SourceMap {
         let text = &*source.text;
         let start = text.floor_char_boundary(span.start - source.start);
         let end = text.floor_char_boundary(span.end.saturating_sub(source.start));
-        Some(Located {
+        Some(SourceSpan {
             name: &source.name,
             text,
             range: start..end.max(start),
@@ -160,11 +160,11 @@ fn invalid_utf8_error(name: &str, bytes: &[u8], offset: usize) -> LoadError {
     let message = format!("byte 0x{byte:02X} at offset {offset} is not valid UTF-8");
 
     // The text that is shown has a replacement character instead of the byte.
-    let shown = String::from_utf8_lossy(bytes);
+    let lossy_text = String::from_utf8_lossy(bytes);
     let span = offset..offset + char::REPLACEMENT_CHARACTER.len_utf8();
 
     let error = Diagnostic::new(message, span, "invalid UTF-8").with_help("save the file as UTF-8");
-    LoadError::in_text(name, &shown, error)
+    LoadError::in_text(name, &lossy_text, error)
 }
 
 /// Rejects texts that are too long or contain control characters.

@@ -8,15 +8,18 @@ use super::diagnostic::{Diagnostic, SourceRange, TEXT_START};
 use super::source::line_number;
 
 /// Maximum number of reported syntax errors. Further errors are usually consequences of the first.
-const ERROR_LIMIT: usize = 5;
+const MAX_REPORTED_ERRORS: usize = 5;
 
 /// Maximum number of the parser's errors that are looked at. A line can have several.
-const INSPECTED_LIMIT: usize = 10 * ERROR_LIMIT;
+const MAX_INSPECTED_ERRORS: usize = 10 * MAX_REPORTED_ERRORS;
 
 /// Explains the errors of a whole text, at most one for each line.
 pub(super) fn explain_document(text: &str, errors: &[Error]) -> Vec<Diagnostic> {
     let mut diagnostics = Vec::new();
-    for error in one_error_per_line(text, errors).iter().take(ERROR_LIMIT) {
+    for error in one_error_per_line(text, errors)
+        .iter()
+        .take(MAX_REPORTED_ERRORS)
+    {
         if error.problem == "duplicate key" {
             let message = format!("duplicate key `{}`", &text[error.span.clone()]);
             diagnostics.push(Diagnostic::new(
@@ -46,12 +49,12 @@ pub(super) fn explain_value(text: &str, errors: &[Error]) -> Option<Diagnostic> 
 /// The most helpful error of each line.
 fn one_error_per_line<'a>(text: &str, errors: &'a [Error]) -> Vec<SyntaxError<'a>> {
     // Once the parser has given up on a nested value, its other errors mean nothing.
-    if let Some(too_deep) = errors.iter().find(|error| is_too_deep(error)) {
-        return vec![SyntaxError::new(text, too_deep)];
+    if let Some(depth_error) = errors.iter().find(|error| is_too_deep(error)) {
+        return vec![SyntaxError::new(text, depth_error)];
     }
 
     let mut selected: Vec<SyntaxError> = Vec::new();
-    for error in errors.iter().take(INSPECTED_LIMIT) {
+    for error in errors.iter().take(MAX_INSPECTED_ERRORS) {
         let error = SyntaxError::new(text, error);
         match selected
             .iter_mut()
@@ -145,7 +148,7 @@ impl<'a> SyntaxError<'a> {
             let label = format!("expected {}", with_final_or(expected));
             return Diagnostic::new(self.problem, span, label);
         }
-        if let Some(kind) = extended_type(self.problem) {
+        if let Some(kind) = conflicting_type(self.problem) {
             let key = &text[span.clone()];
             let message = format!("`{key}` is already set to a value of type {kind}");
             return Diagnostic::new(message, span, "a value of this type cannot contain keys");
@@ -155,7 +158,7 @@ impl<'a> SyntaxError<'a> {
 }
 
 /// The type of `a`, if the problem is that `a.b = …` follows `a = …`.
-fn extended_type(problem: &str) -> Option<&str> {
+fn conflicting_type(problem: &str) -> Option<&str> {
     problem
         .strip_prefix("cannot extend value of type ")?
         .strip_suffix(" with a dotted key")
@@ -174,7 +177,7 @@ fn unquoted_value_error(text: &str, span: SourceRange) -> Diagnostic {
     const LABEL: &str = "expected a number, `true`, `false` or a quoted string";
     const TYPOGRAPHIC_QUOTES: [char; 5] = ['“', '”', '„', '‘', '’'];
 
-    let word = whole_word(text, &span);
+    let word = expand_to_word(text, &span);
     let value = text[word.clone()].trim();
     if value.is_empty() {
         return Diagnostic::new("missing value", span, LABEL);
@@ -187,12 +190,12 @@ fn unquoted_value_error(text: &str, span: SourceRange) -> Diagnostic {
 
 /// Extends a span in both directions to the next delimiter: the parser may mark only a part of a
 /// value.
-fn whole_word(text: &str, span: &SourceRange) -> SourceRange {
-    let before = text[..span.start].trim_end_matches(is_in_word);
-    let after = text[span.end..].trim_start_matches(is_in_word);
+fn expand_to_word(text: &str, span: &SourceRange) -> SourceRange {
+    let before = text[..span.start].trim_end_matches(is_word_char);
+    let after = text[span.end..].trim_start_matches(is_word_char);
     before.len()..text.len() - after.len()
 }
 
-fn is_in_word(character: char) -> bool {
+fn is_word_char(character: char) -> bool {
     !character.is_whitespace() && !",[]{}#=\"'".contains(character)
 }

@@ -88,10 +88,10 @@ impl Node {
     }
 
     /// The number of nodes in this subtree, including this one.
-    pub(crate) fn size(&self) -> usize {
+    pub(crate) fn node_count(&self) -> usize {
         let descendants = match &self.value {
-            Value::Array(items) => items.iter().map(Node::size).sum(),
-            Value::Table(table) => table.iter().map(|entry| entry.node.size()).sum(),
+            Value::Array(items) => items.iter().map(Node::node_count).sum(),
+            Value::Table(table) => table.iter().map(|entry| entry.node.node_count()).sum(),
             _ => 0,
         };
         1 + descendants
@@ -230,7 +230,7 @@ impl Table {
     }
 
     /// Adds an entry, or replaces the one with the same key.
-    pub(crate) fn put(&mut self, entry: Entry) {
+    pub(crate) fn insert(&mut self, entry: Entry) {
         match self.position(&entry.key) {
             Some(index) => self.entries[index] = entry,
             None => self.entries.push(entry),

@@ -16,7 +16,7 @@ use crate::store::MemoryLimit;
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// The rest of a rejected body is ignored up to this size, so that the client can read the
 /// response.
-const IGNORED_BYTES: usize = 200 << 20;
+const MAX_DRAIN_BYTES: usize = 200 << 20;
 
 /// Reads a body of at most `limit` bytes.
 ///
@@ -54,8 +54,8 @@ async fn collect(
 ) -> Result<Bytes, Rejection> {
     let mut bytes = Vec::new();
     let mut size = 0;
-    let mut room = Ok(());
-    while size <= IGNORED_BYTES
+    let mut memory_check = Ok(());
+    while size <= MAX_DRAIN_BYTES
         && let Some(frame) = body.frame().await
     {
         let frame = frame.map_err(|_| Rejection::bad_request("The body is incomplete"))?;
@@ -64,8 +64,8 @@ async fn collect(
         };
 
         size += data.len();
-        room = room.and_then(|()| memory.check());
-        if size <= limit && room.is_ok() {
+        memory_check = memory_check.and_then(|()| memory.check());
+        if size <= limit && memory_check.is_ok() {
             bytes.extend_from_slice(&data);
         } else {
             bytes = Vec::new();
@@ -77,7 +77,7 @@ async fn collect(
             "Value length of {size} exceeds limit of {limit}."
         )));
     }
-    room?;
+    memory_check?;
     // The store counts the length of a value, so it must not keep spare capacity.
     Ok(bytes.into_boxed_slice().into())
 }
@@ -94,7 +94,7 @@ pub(crate) fn form_parts<'b, const N: usize>(
     let separator = format!("\r\n--{}", boundary.trim_matches('"'));
     let separator = separator.as_bytes();
 
-    let mut found = [None; N];
+    let mut parts = [None; N];
     // The first separator has no line break before it.
     let mut rest = body.strip_prefix(&separator[2..])?;
     while let Some(remaining_parts) = rest.strip_prefix(b"\r\n") {
@@ -106,11 +106,11 @@ pub(crate) fn form_parts<'b, const N: usize>(
             .iter()
             .position(|name| head.contains(&format!(" name=\"{name}\"")));
         if let Some(position) = position {
-            found[position] = Some(content);
+            parts[position] = Some(content);
         }
         rest = after;
     }
-    Some(found)
+    Some(parts)
 }
 
 /// The bytes before and after the first `separator`.
@@ -127,7 +127,7 @@ mod tests {
 
     /// A form as browsers send it (RFC 7578, section 4).
     #[test]
-    fn forms_are_divided_at_their_boundary() {
+    fn splits_form_at_boundary() {
         let body = b"--xy\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\n\
                      Content-Type: a/b\r\n\r\n\
                      one\r\n--x\r\n--xy\r\nContent-Disposition: form-data; name=\"metadata\"\r\n\

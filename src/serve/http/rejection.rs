@@ -81,7 +81,7 @@ impl From<UnknownName> for Rejection {
 impl From<AnalysisError> for Rejection {
     fn from(error: AnalysisError) -> Rejection {
         match error {
-            AnalysisError::Refused(error) => error.into(),
+            AnalysisError::Rejected(error) => error.into(),
             AnalysisError::Failed(CliError::User(message) | CliError::Io(message)) => {
                 Rejection::new(StatusCode::INTERNAL_SERVER_ERROR, message.trim())
             }

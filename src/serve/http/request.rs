@@ -7,7 +7,7 @@ use percent_encoding::percent_decode_str;
 use super::rejection::Rejection;
 
 /// The segments of a path, decoded.
-pub(crate) fn segments(uri: &Uri) -> Result<Vec<String>, Rejection> {
+pub(crate) fn path_segments(uri: &Uri) -> Result<Vec<String>, Rejection> {
     uri.path()
         .trim_start_matches('/')
         .split('/')
@@ -37,7 +37,7 @@ impl Query {
 
     /// The value of a parameter; `None` if it is missing or empty.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
-        let (_, value) = self.0.iter().find(|(other, _)| other == name)?;
+        let (_, value) = self.0.iter().find(|(key, _)| key == name)?;
         if value.is_empty() {
             return None;
         }
@@ -60,11 +60,11 @@ impl Query {
 
 /// Decodes percent-encoded text. Unlike a browser, it rejects a `%` that begins no escape.
 fn decode(text: &str) -> Result<String, Rejection> {
-    let has_broken_escape = text
+    let has_invalid_escape = text
         .split('%')
         .skip(1)
-        .any(|after| !begins_with_hex_pair(after));
-    if has_broken_escape {
+        .any(|rest| !starts_with_hex_pair(rest));
+    if has_invalid_escape {
         return Err(Rejection::bad_request(
             "Invalid percent-encoding in the URL",
         ));
@@ -76,7 +76,7 @@ fn decode(text: &str) -> Result<String, Rejection> {
     }
 }
 
-fn begins_with_hex_pair(text: &str) -> bool {
+fn starts_with_hex_pair(text: &str) -> bool {
     let [high, low, ..] = text.as_bytes() else {
         return false;
     };
@@ -90,23 +90,26 @@ mod tests {
     /// The encodings of a key with a space, a slash, a question mark and a letter outside ASCII
     /// (RFC 3986).
     #[test]
-    fn keys_are_decoded_from_paths_and_queries() {
+    fn decodes_paths_and_queries() {
         let uri: Uri = "/a%20b%2Fc%3F%C3%BC?prefix=x+y%26z&limit=3&cursor="
             .parse()
             .unwrap();
-        assert_eq!(segments(&uri).unwrap(), ["a b/c?ü"]);
+        assert_eq!(path_segments(&uri).unwrap(), ["a b/c?ü"]);
         let query = Query::new(&uri).unwrap();
         assert_eq!(
             (query.get("prefix"), query.get("cursor")),
             (Some("x y&z"), None)
         );
         assert_eq!(query.number("limit").unwrap(), Some(3));
-        for broken in ["/%", "/%2", "/%+1", "/%ff"] {
-            assert!(segments(&broken.parse().unwrap()).is_err(), "{broken}");
+        for bad_uri in ["/%", "/%2", "/%+1", "/%ff"] {
+            assert!(
+                path_segments(&bad_uri.parse().unwrap()).is_err(),
+                "{bad_uri}"
+            );
         }
-        for broken in ["/?a=%", "/?a=%2&b", "/?%+1", "/?a=%ff"] {
-            assert!(Query::new(&broken.parse().unwrap()).is_err(), "{broken}");
+        for bad_uri in ["/?a=%", "/?a=%2&b", "/?%+1", "/?a=%ff"] {
+            assert!(Query::new(&bad_uri.parse().unwrap()).is_err(), "{bad_uri}");
         }
-        assert_eq!(segments(&"/a+b".parse().unwrap()).unwrap(), ["a+b"]);
+        assert_eq!(path_segments(&"/a+b".parse().unwrap()).unwrap(), ["a+b"]);
     }
 }

@@ -19,12 +19,12 @@ pub(crate) fn ok(body: impl Into<Bytes>) -> Response {
 /// A successful response in JSON.
 pub(crate) fn json(value: &impl Serialize) -> Response {
     let body = serde_json::to_vec(value).expect("all keys are strings");
-    with_type("application/json", body)
+    with_content_type("application/json", body)
 }
 
 /// A failure as text. Workers see only the reason phrase, so it contains the message, too.
-pub(crate) fn failed(rejection: &Rejection) -> Response {
-    let mut response = with_type(
+pub(crate) fn error_response(rejection: &Rejection) -> Response {
+    let mut response = with_content_type(
         "text/plain; charset=utf-8",
         format!("{}\n", rejection.message),
     );
@@ -35,7 +35,7 @@ pub(crate) fn failed(rejection: &Rejection) -> Response {
     response
 }
 
-fn with_type(media_type: &'static str, body: impl Into<Bytes>) -> Response {
+fn with_content_type(media_type: &'static str, body: impl Into<Bytes>) -> Response {
     let mut response = ok(body);
     response
         .headers_mut()

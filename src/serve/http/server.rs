@@ -6,11 +6,11 @@ use hyper::Request;
 use hyper::header::HeaderName;
 
 use edgelag_base::LocationIx;
-use edgelag_cli::Hosts;
+use edgelag_cli::AllowedHosts;
 
 use super::rejection::Rejection;
 use super::request::{Query, header_text};
-use crate::analysis::Analyst;
+use crate::analysis::AnalysisWorker;
 use crate::scenario::{EntryPoint, ServedScenario, central_entry_point, find_location};
 use crate::store::{MemoryLimit, Sessions, StoreClient};
 
@@ -19,21 +19,25 @@ const SESSION: HeaderName = HeaderName::from_static("el-session");
 const NAMESPACE: HeaderName = HeaderName::from_static("el-namespace");
 
 /// Maximum size of the name of a namespace or a session, in bytes.
-const NAME_BYTES: usize = 256;
+const MAX_NAME_BYTES: usize = 256;
 
 /// What all connections share.
 pub(crate) struct Server {
     pub(crate) scenario: Arc<ServedScenario>,
     pub(crate) sessions: Sessions,
-    pub(crate) analyst: Analyst,
-    pub(crate) hosts: Hosts,
+    pub(crate) analysis_worker: AnalysisWorker,
+    pub(crate) hosts: AllowedHosts,
     pub(crate) memory: MemoryLimit,
 }
 
 impl Server {
-    pub(crate) fn new(scenario: Arc<ServedScenario>, sessions: Sessions, hosts: Hosts) -> Server {
+    pub(crate) fn new(
+        scenario: Arc<ServedScenario>,
+        sessions: Sessions,
+        hosts: AllowedHosts,
+    ) -> Server {
         Server {
-            analyst: Analyst::new(Arc::clone(&scenario)),
+            analysis_worker: AnalysisWorker::new(Arc::clone(&scenario)),
             memory: MemoryLimit(scenario.max_memory),
             scenario,
             sessions,
@@ -90,9 +94,9 @@ pub(crate) fn session_name<B>(request: &Request<B>) -> Result<String, Rejection>
 }
 
 fn check_name(name: &str) -> Result<(), Rejection> {
-    if name.len() > NAME_BYTES {
+    if name.len() > MAX_NAME_BYTES {
         return Err(Rejection::bad_request(format!(
-            "Namespace and session names are limited to {NAME_BYTES} bytes"
+            "Namespace and session names are limited to {MAX_NAME_BYTES} bytes"
         )));
     }
     Ok(())

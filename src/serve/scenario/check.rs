@@ -1,7 +1,7 @@
 //! Scenarios that cannot be served.
 
 use edgelag_cli::failure::CliError;
-use edgelag_model::case::{Case, Population};
+use edgelag_model::case::{Case, ClientGroup};
 use edgelag_scenario::Scenario;
 
 use crate::args::ServeArgs;
@@ -55,9 +55,9 @@ fn unsupported_traffic(case: &Case) -> Option<String> {
         ));
     }
 
-    for clients in &case.populations {
-        let name = &clients.name;
-        if case.step_of(clients).is_some_and(|step| step.keys > 1) {
+    for group in &case.client_groups {
+        let name = &group.name;
+        if case.step_for(group).is_some_and(|step| step.keys > 1) {
             return Some(format!(
                 "clients `{name}` read several keys at once, which `serve` does not support"
             ));
@@ -73,9 +73,9 @@ fn unsupported_traffic(case: &Case) -> Option<String> {
 /// Rejects a session with more reads than the scenario allows. A run would simulate a sample.
 fn check_reads(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
     let rate: f64 = scenario.cases[0]
-        .populations
+        .client_groups
         .iter()
-        .map(Population::reads_per_second)
+        .map(ClientGroup::reads_per_second)
         .sum();
     let reads = rate * args.duration.as_secs_f64();
     let limit = scenario.max_operations as f64;

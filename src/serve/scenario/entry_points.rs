@@ -5,7 +5,7 @@ use edgelag_model::case::Case;
 use edgelag_model::topology;
 
 /// An error names at most this many locations.
-const LISTED_LOCATIONS: usize = 30;
+const MAX_LISTED_LOCATIONS: usize = 30;
 
 /// Where an operation enters.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -36,14 +36,14 @@ pub(super) fn location_named(case: &Case, name: &str) -> Option<LocationIx> {
 
 /// The location with this name, or that of a city or another airport.
 pub(crate) fn find_location(case: &Case, name: &str) -> Result<LocationIx, UnknownName> {
-    let found = topology::find_location(&case.locations, name);
-    if let Some(location) = found.filter(|&at| !case.locations[at].is_node()) {
+    let candidate = topology::find_location(&case.locations, name);
+    if let Some(location) = candidate.filter(|&index| !case.locations[index].is_node()) {
         return Ok(location);
     }
 
     let locations = case.locations.iter().filter(|location| !location.is_node());
     let mut names = locations.map(|location| location.name.clone());
-    let mut known: Vec<String> = names.by_ref().take(LISTED_LOCATIONS).collect();
+    let mut known: Vec<String> = names.by_ref().take(MAX_LISTED_LOCATIONS).collect();
     if names.next().is_some() {
         known.push("…".to_owned());
     }

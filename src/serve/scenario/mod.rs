@@ -7,24 +7,24 @@ mod settings;
 
 use indexmap::IndexSet;
 
-use edgelag_base::{LocationIx, PopulationIx, SourceFile};
+use edgelag_base::{ClientGroupIx, LocationIx, SourceFile};
 use edgelag_cli::failure::CliError;
-use edgelag_cli::source::{self, Loaded};
+use edgelag_cli::source::{self, LoadedScenario};
 use edgelag_model::case::Case;
 use edgelag_scenario::{Scenario, Setting, load};
 
 use crate::args::ServeArgs;
 pub(crate) use entry_points::{EntryPoint, UnknownName, central_entry_point, find_location};
-pub(crate) use settings::{OUTSIDE, clients_with};
+pub(crate) use settings::{EXTERNAL_PREFIX, patched_client_table};
 
 /// The scenario that all sessions of a server simulate.
 pub(crate) struct ServedScenario {
     pub(crate) case: Case,
     /// The merged text, from which a session can be repeated.
-    pub(crate) text: String,
+    pub(crate) merged_toml: String,
     pub(crate) files: Files,
     /// For each namespace, the clients whose operations come from outside.
-    pub(crate) outside: Vec<PopulationIx>,
+    pub(crate) external_groups: Vec<ClientGroupIx>,
     /// The locations where the user's scenario has clients, in its order.
     pub(crate) client_locations: Vec<LocationIx>,
     /// `limits.memory`, in bytes.
@@ -34,24 +34,24 @@ pub(crate) struct ServedScenario {
 impl ServedScenario {
     /// Loads the user's scenario and adds the clients.
     pub(crate) fn load(args: &ServeArgs) -> Result<ServedScenario, CliError> {
-        let Loaded {
+        let LoadedScenario {
             scenario: original,
-            files: read_files,
+            files: input_files,
             ..
         } = source::scenario(&args.scenario)?;
         check::check(&original, args)?;
 
         let mut files = Files::default();
-        for file in read_files {
+        for file in input_files {
             files.add(file.name, file.content);
         }
         let mut served = files.load(&original.merged_toml, &settings::settings(&original, args))?;
         let case = served.cases.remove(0);
 
         Ok(ServedScenario {
-            text: served.merged_toml,
+            merged_toml: served.merged_toml,
             files,
-            outside: outside_populations(&case),
+            external_groups: external_client_groups(&case),
             client_locations: client_locations(&original.cases[0], &case),
             max_memory: usize::try_from(original.max_memory.as_u64()).unwrap_or(usize::MAX),
             case,
@@ -64,24 +64,24 @@ impl ServedScenario {
 }
 
 /// For each namespace, the clients whose operations come from outside.
-fn outside_populations(case: &Case) -> Vec<PopulationIx> {
-    let mut populations = Vec::new();
+fn external_client_groups(case: &Case) -> Vec<ClientGroupIx> {
+    let mut client_groups = Vec::new();
     for namespace in &case.namespaces {
-        let name = settings::outside_clients(&namespace.name);
+        let name = settings::external_group_name(&namespace.name);
         let position = case
-            .populations
+            .client_groups
             .iter()
-            .position(|clients| clients.name == name);
-        populations.extend(position.map(PopulationIx::from_position));
+            .position(|group| group.name == name);
+        client_groups.extend(position.map(ClientGroupIx::from_position));
     }
-    populations
+    client_groups
 }
 
 /// The locations of `served` where `original` has clients. The two may number them differently.
 fn client_locations(original: &Case, served: &Case) -> Vec<LocationIx> {
     let mut names = IndexSet::new();
-    for clients in &original.populations {
-        for &location in &clients.at {
+    for group in &original.client_groups {
+        for &location in &group.at {
             names.insert(original.locations[location].name.as_str());
         }
     }
@@ -100,8 +100,8 @@ impl Files {
         self.0.push((name, content));
     }
 
-    pub(crate) fn open(&self, wanted: &str) -> Result<SourceFile, String> {
-        match self.0.iter().find(|(name, _)| name == wanted) {
+    pub(crate) fn open(&self, file_name: &str) -> Result<SourceFile, String> {
+        match self.0.iter().find(|(name, _)| name == file_name) {
             Some((_, file)) => Ok(file.clone()),
             None => Err("it was not read before".to_owned()),
         }

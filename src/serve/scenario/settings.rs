@@ -1,20 +1,20 @@
 //! The settings that turn the user's scenario into the served one.
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::Population;
+use edgelag_model::case::ClientGroup;
 use edgelag_scenario::{Scenario, quoted};
 
 use crate::args::ServeArgs;
 
 /// The number of keys in a session without traffic, unless the scenario has more.
-const KEYS: usize = 100_000;
+const MIN_KEYS: usize = 100_000;
 
 /// The names of the clients whose operations come from outside begin with this.
-pub(crate) const OUTSIDE: &str = "outside ";
+pub(crate) const EXTERNAL_PREFIX: &str = "outside ";
 
 /// The name of the clients of a namespace whose operations come from outside.
-pub(super) fn outside_clients(namespace: &str) -> String {
-    format!("{OUTSIDE}{namespace}")
+pub(super) fn external_group_name(namespace: &str) -> String {
+    format!("{EXTERNAL_PREFIX}{namespace}")
 }
 
 /// At first, no key exists and the caches are empty. Simulated clients only read, so that all
@@ -41,43 +41,43 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     for namespace in &case.namespaces {
         let keys = format!("namespace.{}.keys", quoted(&namespace.name));
         settings.push(format!("{keys}.existing=0"));
-        if args.no_traffic && namespace.catalog.count() < KEYS {
-            settings.push(format!("{keys}.count={KEYS}"));
+        if args.no_traffic && namespace.catalog.count() < MIN_KEYS {
+            settings.push(format!("{keys}.count={MIN_KEYS}"));
         }
     }
 
-    let mut outside = Vec::new();
+    let mut external_groups = Vec::new();
     for (position, namespace) in case.namespaces.iter().enumerate() {
-        let name = quoted(&outside_clients(&namespace.name));
-        let table = outside_table(scenario, NamespaceIx::from_position(position));
-        outside.push(format!("{name}={table}"));
+        let name = quoted(&external_group_name(&namespace.name));
+        let table = external_group_table(scenario, NamespaceIx::from_position(position));
+        external_groups.push(format!("{name}={table}"));
     }
     if args.no_traffic {
         settings.push("client={}".to_owned());
-        settings.push(format!("client={{ {} }}", outside.join(", ")));
+        settings.push(format!("client={{ {} }}", external_groups.join(", ")));
         return settings;
     }
 
-    for clients in &case.populations {
-        if !clients.is_triggered() {
-            let table = read_only_table(scenario, clients);
-            settings.extend(replace_clients(&clients.name, &table));
+    for group in &case.client_groups {
+        if !group.is_triggered() {
+            let table = read_only_table(scenario, group);
+            settings.extend(replace_client_group(&group.name, &table));
         }
     }
-    for assignment in outside {
+    for assignment in external_groups {
         settings.push(format!("client.{assignment}"));
     }
     settings
 }
 
 /// The assignments that replace the table of some clients, instead of merging into it.
-fn replace_clients(name: &str, table: &toml::Value) -> [String; 2] {
+fn replace_client_group(name: &str, table: &toml::Value) -> [String; 2] {
     let path = format!("client.{}", quoted(name));
     [format!("{path}={{}}"), format!("{path}={table}")]
 }
 
 /// Keys of `[client.NAME]` that concern writes.
-const WRITING: [&str; 8] = [
+const WRITE_SETTINGS: [&str; 8] = [
     "writes",
     "updates",
     "deletes",
@@ -89,34 +89,34 @@ const WRITING: [&str; 8] = [
 ];
 
 /// The table of some clients, changed so that they only read.
-fn read_only_table(scenario: &Scenario, clients: &Population) -> toml::Value {
-    let mut table = clients_with(scenario, clients, &WRITING, "");
+fn read_only_table(scenario: &Scenario, group: &ClientGroup) -> toml::Value {
+    let mut table = patched_client_table(scenario, group, &WRITE_SETTINGS, "");
     let has_traffic = ["reads", "arrivals", "trace"]
         .iter()
         .any(|key| table.get(key).is_some());
     if !has_traffic {
-        table = clients_with(scenario, clients, &WRITING, "reads = \"0/s\"");
+        table = patched_client_table(scenario, group, &WRITE_SETTINGS, "reads = \"0/s\"");
     }
     table
 }
 
 /// The table of some clients without some keys and with other settings.
-pub(crate) fn clients_with(
+pub(crate) fn patched_client_table(
     scenario: &Scenario,
-    clients: &Population,
-    removed: &[&str],
-    added: &str,
+    group: &ClientGroup,
+    removed_keys: &[&str],
+    extra_toml: &str,
 ) -> toml::Value {
-    let path = format!("client.{}", quoted(&clients.name));
+    let path = format!("client.{}", quoted(&group.name));
     let mut table: toml::Table = scenario.single_case(0).read(&path).unwrap_or_default();
-    table.retain(|key, _| !removed.contains(&key));
-    table.extend(added.parse::<toml::Table>().unwrap_or_default());
+    table.retain(|key, _| !removed_keys.contains(&key));
+    table.extend(extra_toml.parse::<toml::Table>().unwrap_or_default());
     table.into()
 }
 
 /// The table of the clients at all locations whose operations come from outside. Their `access`
 /// delay is that of the first simulated clients of the namespace.
-fn outside_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
+fn external_group_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
     let case = &scenario.cases[0];
     let locations: Vec<&str> = case
         .locations
@@ -130,12 +130,12 @@ fn outside_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
         toml::Value::from(case.namespaces[namespace].name.as_str()),
     );
 
-    let similar = case
-        .populations
+    let first_group = case
+        .client_groups
         .iter()
-        .find(|clients| clients.namespace == namespace);
-    if let Some(clients) = similar {
-        let path = format!("client.{}.access", quoted(&clients.name));
+        .find(|group| group.namespace == namespace);
+    if let Some(group) = first_group {
+        let path = format!("client.{}.access", quoted(&group.name));
         if let Some(access) = scenario.single_case(0).toml_at(&path) {
             table += &format!(", access = {access}");
         }

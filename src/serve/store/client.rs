@@ -12,7 +12,7 @@ use super::error::StoreError;
 use super::log::LogEntry;
 use super::recording::Recording;
 use super::values::{Content, NewValue};
-use crate::clock::Pace;
+use crate::clock::ClockMode;
 use crate::scenario::EntryPoint;
 
 /// An operation on a key.
@@ -31,7 +31,7 @@ pub(crate) enum Action {
 
 /// An operation that has ended.
 #[derive(Clone, Debug)]
-pub(crate) struct Completed {
+pub(crate) struct CompletedOp {
     pub(crate) entry: LogEntry,
     pub(crate) failure: Option<Failure>,
     /// What a get has found.
@@ -83,7 +83,7 @@ pub(crate) struct MapEntry {
 pub(crate) struct ClockState {
     /// Seconds.
     pub(crate) now: f64,
-    pub(crate) pace: Pace,
+    pub(crate) pace: ClockMode,
 }
 
 /// A stale read, with everything that has happened in its session.
@@ -99,7 +99,7 @@ pub(super) struct Reply<T>(oneshot::Sender<Result<T, StoreError>>);
 
 impl<T> Reply<T> {
     /// Whether the client has stopped waiting.
-    pub(super) fn is_abandoned(&self) -> bool {
+    pub(super) fn is_canceled(&self) -> bool {
         self.0.is_closed()
     }
 
@@ -109,8 +109,8 @@ impl<T> Reply<T> {
     }
 
     /// Sends the result of `work`, which is skipped if the client has left.
-    pub(super) fn compute(self, work: impl FnOnce() -> Result<T, StoreError>) {
-        if !self.is_abandoned() {
+    pub(super) fn send_with(self, work: impl FnOnce() -> Result<T, StoreError>) {
+        if !self.is_canceled() {
             self.send(work());
         }
     }
@@ -119,10 +119,10 @@ impl<T> Reply<T> {
 /// A call of a method of [`StoreClient`].
 #[derive(Debug)]
 pub(super) enum StoreRequest {
-    Operate(EntryPoint, Vec<Operation>, Reply<Vec<Completed>>),
+    Execute(EntryPoint, Vec<Operation>, Reply<Vec<CompletedOp>>),
     List(ListQuery, Reply<Page>),
     Advance(Duration, Reply<ClockState>),
-    SetPace(Pace, Reply<ClockState>),
+    SetClockMode(ClockMode, Reply<ClockState>),
     Log(u64, Reply<Vec<LogEntry>>),
     StaleRead(u64, Reply<StaleRead>),
     Map(EntryPoint, String, Reply<Vec<MapEntry>>),
@@ -140,36 +140,38 @@ impl StoreClient {
     }
 
     /// Begins operations together, and waits until all have ended.
-    pub(crate) async fn operate(
+    pub(crate) async fn execute(
         &self,
         entry_point: EntryPoint,
         operations: Vec<Operation>,
-    ) -> Result<Vec<Completed>, StoreError> {
-        self.ask(|reply| StoreRequest::Operate(entry_point, operations, reply))
+    ) -> Result<Vec<CompletedOp>, StoreError> {
+        self.call(|reply| StoreRequest::Execute(entry_point, operations, reply))
             .await
     }
 
     pub(crate) async fn list(&self, query: ListQuery) -> Result<Page, StoreError> {
-        self.ask(|reply| StoreRequest::List(query, reply)).await
+        self.call(|reply| StoreRequest::List(query, reply)).await
     }
 
     /// Moves time forward; zero only returns the time.
-    pub(crate) async fn advance(&self, span: Duration) -> Result<ClockState, StoreError> {
-        self.ask(|reply| StoreRequest::Advance(span, reply)).await
+    pub(crate) async fn advance(&self, duration: Duration) -> Result<ClockState, StoreError> {
+        self.call(|reply| StoreRequest::Advance(duration, reply))
+            .await
     }
 
-    pub(crate) async fn set_pace(&self, pace: Pace) -> Result<ClockState, StoreError> {
-        self.ask(|reply| StoreRequest::SetPace(pace, reply)).await
+    pub(crate) async fn set_clock_mode(&self, mode: ClockMode) -> Result<ClockState, StoreError> {
+        self.call(|reply| StoreRequest::SetClockMode(mode, reply))
+            .await
     }
 
     /// The last operations, from the number `since` on.
     pub(crate) async fn log(&self, since: u64) -> Result<Vec<LogEntry>, StoreError> {
-        self.ask(|reply| StoreRequest::Log(since, reply)).await
+        self.call(|reply| StoreRequest::Log(since, reply)).await
     }
 
     /// The stale read with this number in the log.
     pub(crate) async fn stale_read(&self, id: u64) -> Result<StaleRead, StoreError> {
-        self.ask(|reply| StoreRequest::StaleRead(id, reply)).await
+        self.call(|reply| StoreRequest::StaleRead(id, reply)).await
     }
 
     /// What each location would return for a key now.
@@ -178,17 +180,17 @@ impl StoreClient {
         entry_point: EntryPoint,
         key: String,
     ) -> Result<Vec<MapEntry>, StoreError> {
-        self.ask(|reply| StoreRequest::Map(entry_point, key, reply))
+        self.call(|reply| StoreRequest::Map(entry_point, key, reply))
             .await
     }
 
-    async fn ask<T>(
+    async fn call<T>(
         &self,
-        request: impl FnOnce(Reply<T>) -> StoreRequest,
+        make_request: impl FnOnce(Reply<T>) -> StoreRequest,
     ) -> Result<T, StoreError> {
         let (sender, receiver) = oneshot::channel();
         self.0
-            .send(request(Reply(sender)))
+            .send(make_request(Reply(sender)))
             .map_err(|_| StoreError::Ended)?;
         receiver.await.unwrap_or(Err(StoreError::Ended))
     }

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use edgelag_base::Time;
 use edgelag_cli::failure::CliError;
-use edgelag_cli::folder::OutputFile;
+use edgelag_cli::results_dir::OutputFile;
 
 /// An operation that has ended.
 #[derive(Clone, Debug, Serialize)]
@@ -66,9 +66,9 @@ impl LogEntry {
 }
 
 /// Number of operations that stay in memory.
-const KEPT: usize = 10_000;
+const MAX_ENTRIES: usize = 10_000;
 /// Stale reads of at most this many keys of a session are reported.
-const REPORTED_KEYS: usize = 100;
+const MAX_REPORTED_KEYS: usize = 100;
 
 /// The last operations of a session in memory, and all of them in a file on request.
 #[derive(Clone)]
@@ -80,7 +80,7 @@ pub(crate) struct Log {
     file: Option<Arc<File>>,
     on_stale_read: Arc<dyn Fn(&LogEntry) + Send + Sync>,
     /// The namespaces and keys that `on_stale_read` has seen.
-    reported: BTreeSet<(String, String)>,
+    reported_keys: BTreeSet<(String, String)>,
 }
 
 impl Log {
@@ -97,12 +97,12 @@ impl Log {
             next_id: 0,
             file: file.map(Arc::new),
             on_stale_read: Arc::new(on_stale_read),
-            reported: BTreeSet::new(),
+            reported_keys: BTreeSet::new(),
         })
     }
 
     /// The same log for another session.
-    pub(super) fn of_session(&self, session: &str) -> Log {
+    pub(super) fn for_session(&self, session: &str) -> Log {
         Log {
             session: session.to_owned(),
             ..self.clone()
@@ -110,7 +110,7 @@ impl Log {
     }
 
     /// Adds an operation. Returns it with its number and its session.
-    pub(super) fn add(&mut self, mut entry: LogEntry) -> Result<LogEntry, CliError> {
+    pub(super) fn append(&mut self, mut entry: LogEntry) -> Result<LogEntry, CliError> {
         entry.id = self.next_id;
         entry.session.clone_from(&self.session);
         self.next_id += 1;
@@ -122,16 +122,16 @@ impl Log {
                 .map_err(|error| CliError::io("writing the log", &error))?;
         }
 
-        if entry.cause().is_some() && self.reported.len() < REPORTED_KEYS {
+        if entry.cause().is_some() && self.reported_keys.len() < MAX_REPORTED_KEYS {
             let is_first = self
-                .reported
+                .reported_keys
                 .insert((entry.namespace.clone(), entry.key.clone()));
             if is_first {
                 (self.on_stale_read)(&entry);
             }
         }
 
-        if self.entries.len() == KEPT {
+        if self.entries.len() == MAX_ENTRIES {
             self.entries.pop_front();
         }
         self.entries.push_back(entry.clone());

@@ -13,7 +13,7 @@ mod simulation;
 mod values;
 
 pub(crate) use client::{
-    Action, ClockState, Completed, ListQuery, Operation, StaleRead, StoreClient,
+    Action, ClockState, CompletedOp, ListQuery, Operation, StaleRead, StoreClient,
 };
 pub(crate) use error::StoreError;
 pub(crate) use log::{Log, LogEntry};

@@ -5,18 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use edgelag_base::{Duration, KeyId, NamespaceIx, PopulationIx, Time};
+use edgelag_base::{ClientGroupIx, Duration, KeyId, NamespaceIx, Time};
 use edgelag_cli::failure::CliError;
-use edgelag_model::case::Population;
+use edgelag_model::case::ClientGroup;
 use edgelag_model::workload::{ArrivalProcess, OpKind};
 use edgelag_scenario::Scenario;
-use edgelag_sim::OutsideOperation;
+use edgelag_sim::ExternalOperation;
 
 use super::resources::MemoryLimit;
-use crate::scenario::{EntryPoint, Files, ServedScenario, clients_with};
+use crate::scenario::{EntryPoint, Files, ServedScenario, patched_client_table};
 
 /// Keys of `[client.NAME]` that a trace replaces.
-const TRAFFIC: [&str; 9] = [
+const TRAFFIC_SETTINGS: [&str; 9] = [
     "reads", "writes", "updates", "deletes", "arrivals", "day", "flash", "mix", "keys",
 ];
 /// Maximum size of the traces of a session in memory, in bytes: about four million operations.
@@ -46,12 +46,12 @@ impl Recording {
     }
 
     /// The scenario that repeats the recording.
-    pub(crate) fn replay(self, served: &ServedScenario) -> Result<Replay, CliError> {
-        let text = self.scenario_text(served)?;
+    pub(crate) fn into_replay(self, served: &ServedScenario) -> Result<Replay, CliError> {
+        let text = self.scenario_toml(served)?;
 
         let mut files = served.files.clone();
-        for (population, trace) in self.traces {
-            files.add(trace_name(population), trace.into_bytes().into());
+        for (client_group, trace) in self.traces {
+            files.add(trace_name(client_group), trace.into_bytes().into());
         }
         Ok(Replay {
             scenario: files.load(&text, &[])?,
@@ -60,36 +60,46 @@ impl Recording {
     }
 
     /// The scenario whose clients replay their traces.
-    fn scenario_text(&self, served: &ServedScenario) -> Result<String, CliError> {
+    fn scenario_toml(&self, served: &ServedScenario) -> Result<String, CliError> {
         let duration = format!("duration={}s", self.end.as_secs_f64().ceil() + 1.0);
-        let scenario = match served.files.load(&served.text, &[duration]) {
+        let scenario = match served.files.load(&served.merged_toml, &[duration]) {
             Ok(shortened) => shortened,
             // Faults and bursts after the session are errors with a shorter duration.
-            Err(_) => served.files.load(&served.text, &[])?,
+            Err(_) => served.files.load(&served.merged_toml, &[])?,
         };
 
         // Keys are numbered in the order of the traces. All keys are first used from outside.
-        let mut populations: Vec<_> = served.case.populations.iter().enumerate().collect();
-        populations.sort_by_key(|(_, clients)| !clients.is_outside());
+        let mut client_groups: Vec<_> = served.case.client_groups.iter().enumerate().collect();
+        client_groups.sort_by_key(|(_, group)| !group.is_external());
 
         let mut tables = toml::Table::new();
-        for (position, clients) in populations {
+        for (position, group) in client_groups {
             let table = if self.traces.contains_key(&position) {
                 let file = trace_name(position);
                 let trace =
                     format!("trace = {{ file = \"{file}\", unit = \"ns\", start = \"0\" }}");
-                let mut replaced = TRAFFIC.to_vec();
-                if clients.sessions.is_none() {
-                    replaced.push("per_location");
+                let mut removed_keys = TRAFFIC_SETTINGS.to_vec();
+                if group.sessions.is_none() {
+                    removed_keys.push("per_location");
                 }
-                without_weights(clients_with(&scenario, clients, &replaced, &trace))
-            } else if is_closed_loop(clients) {
+                without_weights(patched_client_table(
+                    &scenario,
+                    group,
+                    &removed_keys,
+                    &trace,
+                ))
+            } else if is_closed_loop(group) {
                 // The replay repeats closed loops by itself.
-                closed_loop_table(&scenario, clients)
+                closed_loop_table(&scenario, group)
             } else {
-                clients_with(&scenario, clients, &TRAFFIC, "arrivals.poisson = \"0/s\"")
+                patched_client_table(
+                    &scenario,
+                    group,
+                    &TRAFFIC_SETTINGS,
+                    "arrivals.poisson = \"0/s\"",
+                )
             };
-            tables.insert(clients.name.clone(), table);
+            tables.insert(group.name.clone(), table);
         }
 
         let mut document: toml::Table = scenario.merged_toml.parse().map_err(CliError::user)?;
@@ -102,9 +112,9 @@ impl Recording {
 }
 
 /// The table of clients in a closed loop, with the number that `traffic` has made of them.
-fn closed_loop_table(scenario: &Scenario, clients: &Population) -> toml::Value {
-    let mut table = clients_with(scenario, clients, &[], "");
-    let counts = clients
+fn closed_loop_table(scenario: &Scenario, group: &ClientGroup) -> toml::Value {
+    let mut table = patched_client_table(scenario, group, &[], "");
+    let counts = group
         .streams
         .iter()
         .filter_map(|stream| match stream.process {
@@ -133,15 +143,15 @@ fn without_weights(mut client: toml::Value) -> toml::Value {
     client
 }
 
-fn is_closed_loop(clients: &Population) -> bool {
-    clients
+fn is_closed_loop(group: &ClientGroup) -> bool {
+    group
         .streams
         .iter()
         .any(|stream| matches!(stream.process, ArrivalProcess::Closed { .. }))
 }
 
-fn trace_name(population: usize) -> String {
-    format!("operations-{population}.csv")
+fn trace_name(client_group: usize) -> String {
+    format!("operations-{client_group}.csv")
 }
 
 /// Records a session in memory.
@@ -175,10 +185,10 @@ impl<'s> Recorder<'s> {
 
     /// Gives the number of a key a name in traces, unless it has one. A number keeps it if another
     /// key gets the number.
-    pub(super) fn name(&mut self, entry_point: &EntryPoint, key: &str, number: KeyId) {
+    pub(super) fn name(&mut self, entry_point: &EntryPoint, key: &str, key_id: KeyId) {
         if self
             .key_names
-            .contains_key(&(entry_point.namespace, number))
+            .contains_key(&(entry_point.namespace, key_id))
         {
             return;
         }
@@ -188,27 +198,27 @@ impl<'s> Recorder<'s> {
             name = format!("{}/{name}", escape(&entry_point.name));
         }
         if !self.used_names.insert(name.clone()) {
-            name = format!("{name}@{}", number.0);
+            name = format!("{name}@{}", key_id.0);
         }
-        self.key_names.insert((entry_point.namespace, number), name);
+        self.key_names.insert((entry_point.namespace, key_id), name);
     }
 
     /// Adds operations in order of time, with those of simulated clients.
-    pub(super) fn add(&mut self, operations: Vec<(Time, OutsideOperation)>) {
+    pub(super) fn record(&mut self, operations: Vec<(Time, ExternalOperation)>) {
         if operations.is_empty() || self.has_stopped {
             return;
         }
-        if self.bytes > MAX_BYTES || !MemoryLimit(self.scenario.max_memory).is_far() {
+        if self.bytes > MAX_BYTES || !MemoryLimit(self.scenario.max_memory).has_headroom() {
             self.has_stopped = true;
             return;
         }
 
         for (at, operation) in operations {
-            let columns = self.columns(operation.population);
-            let row = self.row(at, &operation, columns);
+            let columns = self.column_count(operation.client_group);
+            let row = self.format_row(at, &operation, columns);
             self.bytes += row.len();
 
-            let trace = self.recording.traces.entry(operation.population.index());
+            let trace = self.recording.traces.entry(operation.client_group.index());
             trace
                 .or_insert_with(|| COLUMNS[..columns].join(",") + "\n")
                 .push_str(&row);
@@ -217,13 +227,13 @@ impl<'s> Recorder<'s> {
     }
 
     /// The number of [`COLUMNS`] in the trace of a population.
-    fn columns(&self, population: PopulationIx) -> usize {
+    fn column_count(&self, client_group: ClientGroupIx) -> usize {
         let case = &self.scenario.case;
-        let clients = &case.populations[population];
-        if !clients.is_outside() {
+        let group = &case.client_groups[client_group];
+        if !group.is_external() {
             // Simulated clients only read.
             3
-        } else if case.namespaces[clients.namespace].has_caches() {
+        } else if case.namespaces[group.namespace].has_caches() {
             COLUMNS.len()
         } else {
             COLUMNS.len() - 1
@@ -231,8 +241,8 @@ impl<'s> Recorder<'s> {
     }
 
     /// The line of an operation in the trace of its population.
-    fn row(&self, at: Time, operation: &OutsideOperation, columns: usize) -> String {
-        let namespace = self.scenario.case.populations[operation.population].namespace;
+    fn format_row(&self, at: Time, operation: &ExternalOperation, columns: usize) -> String {
+        let namespace = self.scenario.case.client_groups[operation.client_group].namespace;
         let kind = match operation.kind {
             OpKind::Update => OpKind::Write,
             other => other,
@@ -262,9 +272,9 @@ fn escape(text: &str) -> String {
 }
 
 /// The cell for a duration; empty without one.
-fn seconds(span: Option<Duration>) -> String {
-    match span {
-        Some(span) => span.as_secs_f64().to_string(),
+fn seconds(duration: Option<Duration>) -> String {
+    match duration {
+        Some(duration) => duration.as_secs_f64().to_string(),
         None => String::new(),
     }
 }

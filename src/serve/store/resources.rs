@@ -8,7 +8,7 @@ use edgelag_cli::allocated;
 use super::error::StoreError;
 
 /// Maximum size of the values of all sessions, in bytes.
-const VALUE_BYTES: usize = 1 << 30;
+const MAX_TOTAL_VALUE_BYTES: usize = 1 << 30;
 
 /// The memory that the process may use, in bytes.
 ///
@@ -27,13 +27,13 @@ impl MemoryLimit {
     }
 
     /// Whether the process uses less than half of it, so that optional work may allocate.
-    pub(super) fn is_far(self) -> bool {
+    pub(super) fn has_headroom(self) -> bool {
         allocated() < self.0 / 2
     }
 
     /// The room for the values of all sessions.
-    pub(super) fn for_values(self) -> Quota {
-        Quota::new(VALUE_BYTES.min(self.0 / 2))
+    pub(super) fn value_quota(self) -> Quota {
+        Quota::new(MAX_TOTAL_VALUE_BYTES.min(self.0 / 2))
     }
 }
 

@@ -15,7 +15,7 @@ use super::error::StoreError;
 use super::log::Log;
 use super::resources::{MemoryLimit, Quota};
 use super::simulation::Simulation;
-use crate::clock::Pace;
+use crate::clock::ClockMode;
 use crate::scenario::ServedScenario;
 
 /// The name of the main session.
@@ -34,11 +34,11 @@ struct Session {
 /// All sessions. The main one has the empty name.
 pub(crate) struct Sessions {
     scenario: Arc<ServedScenario>,
-    pace: Pace,
+    clock_mode: ClockMode,
     /// An empty log.
-    log: Log,
-    value_bytes: Quota,
-    threads: Quota,
+    log_template: Log,
+    value_quota: Quota,
+    thread_quota: Quota,
     /// In the order of their last use.
     running: Mutex<IndexMap<String, Session>>,
 }
@@ -47,15 +47,15 @@ impl Sessions {
     /// Starts the main session.
     pub(crate) fn new(
         scenario: Arc<ServedScenario>,
-        pace: Pace,
+        clock_mode: ClockMode,
         log: Log,
     ) -> Result<Sessions, CliError> {
         let sessions = Sessions {
-            value_bytes: MemoryLimit(scenario.max_memory).for_values(),
-            threads: Quota::new(MAX_THREADS),
+            value_quota: MemoryLimit(scenario.max_memory).value_quota(),
+            thread_quota: Quota::new(MAX_THREADS),
             scenario,
-            pace,
-            log,
+            clock_mode,
+            log_template: log,
             running: Mutex::default(),
         };
         sessions.get(MAIN).map_err(CliError::user)?;
@@ -114,20 +114,20 @@ impl Sessions {
 
     fn start(&self, name: &str) -> Result<Session, StoreError> {
         MemoryLimit(self.scenario.max_memory).check()?;
-        let Some(reservation) = self.threads.reserve(1) else {
+        let Some(reservation) = self.thread_quota.reserve(1) else {
             let reason = format!("{MAX_THREADS} sessions are still running");
             return Err(StoreError::NoNewSession { reason });
         };
 
         let (client, requests) = StoreClient::new();
         let scenario = Arc::clone(&self.scenario);
-        let pace = self.pace;
-        let log = self.log.of_session(name);
-        let value_bytes = self.value_bytes.clone();
+        let clock_mode = self.clock_mode;
+        let log = self.log_template.for_session(name);
+        let value_quota = self.value_quota.clone();
         let is_main = name == MAIN;
         let run = move || {
             let result = live(&scenario.case, 0, |live| {
-                Simulation::new(live, &scenario, pace, log, value_bytes).run(&requests)
+                Simulation::new(live, &scenario, clock_mode, log, value_quota).run(&requests)
             });
             drop(reservation);
 

@@ -14,7 +14,7 @@ use super::resources::{Quota, Reservation};
 use crate::scenario::EntryPoint;
 
 /// Messages are assumed to arrive within this time, or never.
-const IN_TRANSIT: Duration = Duration::from_secs(60);
+const MAX_MESSAGE_DELAY: Duration = Duration::from_secs(60);
 
 /// A value to put.
 #[derive(Clone, Debug)]
@@ -35,14 +35,14 @@ pub(crate) struct Content {
     pub(crate) metadata: Option<String>,
     /// Only for lists. The simulation decides what a read finds.
     pub(super) expiration: Option<u64>,
-    _room: Reservation,
+    _reservation: Reservation,
 }
 
 impl Content {
     /// Takes the room for a value from `quota`, until the content is dropped.
     pub(super) fn new(value: &NewValue, quota: &Quota) -> Result<Content, StoreError> {
         let size = value.bytes.len() + value.metadata.as_ref().map_or(0, String::len);
-        let Some(room) = quota.reserve(size) else {
+        let Some(reservation) = quota.reserve(size) else {
             return Err(StoreError::NoRoomForValues {
                 limit: quota.limit(),
             });
@@ -52,7 +52,7 @@ impl Content {
             bytes: value.bytes.clone(),
             metadata: value.metadata.clone(),
             expiration: value.expiration,
-            _room: room,
+            _reservation: reservation,
         })
     }
 }
@@ -84,9 +84,9 @@ pub(super) struct Usage {
 /// The keys and values of a namespace.
 #[derive(Debug, Default)]
 pub(super) struct Values {
-    numbers: BTreeMap<KeyName, KeyId>,
+    ids: BTreeMap<KeyName, KeyId>,
     /// By number.
-    keys: Vec<Key>,
+    keys: Vec<KeyState>,
     max_keys: usize,
     /// Numbers that can be used again.
     free: Vec<KeyId>,
@@ -94,37 +94,38 @@ pub(super) struct Values {
     retired: Vec<KeyId>,
     bytes: usize,
     /// The longest time for which a value can be on its way or in caches, by their own rules.
-    cached: Duration,
-    last_release: Time,
+    grace_period: Duration,
+    last_gc: Time,
 }
 
 #[derive(Debug, Default)]
-struct Key {
+struct KeyState {
     /// The values with the numbers of their versions.
-    written: Vec<(u32, Arc<Content>)>,
+    versions: Vec<(u32, Arc<Content>)>,
     /// The oldest version with a value that a replica had, or could still get, at the time
     /// `checked`.
-    oldest: u32,
-    checked: Time,
+    oldest_reachable: u32,
+    checked_at: Time,
     last_use: Time,
     /// The longest time in caches that a read has asked for.
-    cache_ttl: Duration,
+    max_cache_ttl: Duration,
 }
 
-impl Key {
+impl KeyState {
     /// Drops the values that no replica had at the last check. Returns their size in bytes.
     fn drop_old_values(&mut self) -> usize {
         let dropped = self
-            .written
-            .extract_if(.., |(version, _)| *version < self.oldest);
+            .versions
+            .extract_if(.., |(version, _)| *version < self.oldest_reachable);
         dropped.map(|(_, content)| content.bytes.len()).sum()
     }
 }
 
 /// The number of the oldest version with a value that replicas with these versions have, or can
 /// still get.
-fn oldest_reachable(held: &[Version]) -> u32 {
-    held.iter()
+fn oldest_reachable(replica_versions: &[Version]) -> u32 {
+    replica_versions
+        .iter()
         .map(|version| version.number() + u32::from(version.is_absent()))
         .min()
         .unwrap_or(0)
@@ -132,13 +133,13 @@ fn oldest_reachable(held: &[Version]) -> u32 {
 
 impl Values {
     pub(super) fn new(namespace: &Namespace) -> Values {
-        let mut cached = IN_TRANSIT;
+        let mut grace_period = MAX_MESSAGE_DELAY;
         for tier in namespace.lifetimes() {
-            cached += tier.max_served_on_error();
+            grace_period += tier.max_served_on_error();
         }
         Values {
             max_keys: namespace.catalog.count(),
-            cached,
+            grace_period,
             ..Values::default()
         }
     }
@@ -150,45 +151,45 @@ impl Values {
         now: Time,
         cache_ttl: Option<Duration>,
     ) -> KeyId {
-        let number = self.find(&name).unwrap_or_else(|| self.unused_number());
-        self.numbers.insert(name, number);
+        let id = self.find(&name).unwrap_or_else(|| self.allocate_id());
+        self.ids.insert(name, id);
 
-        let key = &mut self.keys[number];
+        let key = &mut self.keys[id];
         key.last_use = now;
-        key.cache_ttl = key.cache_ttl.max(cache_ttl.unwrap_or_default());
-        number
+        key.max_cache_ttl = key.max_cache_ttl.max(cache_ttl.unwrap_or_default());
+        id
     }
 
     /// The next number, or else a free one.
-    fn unused_number(&mut self) -> KeyId {
+    fn allocate_id(&mut self) -> KeyId {
         if self.keys.len() == self.max_keys {
             return self.free.pop().expect("there is room");
         }
-        self.keys.push(Key::default());
+        self.keys.push(KeyState::default());
         KeyId(self.keys.len() as u32 - 1)
     }
 
     /// The number of a known key.
     pub(super) fn find(&self, name: &KeyName) -> Option<KeyId> {
-        self.numbers.get(name).copied()
+        self.ids.get(name).copied()
     }
 
     /// All keys that have a number, and all values that a read may still return.
-    pub(super) fn known(&self) -> Usage {
+    pub(super) fn retained_usage(&self) -> Usage {
         Usage {
-            keys: self.numbers.len(),
+            keys: self.ids.len(),
             bytes: self.bytes,
         }
     }
 
     /// Checks that there are numbers for those keys that are new.
     pub(super) fn check_room(&self, names: &BTreeSet<KeyName>) -> Result<(), StoreError> {
-        let new = names
+        let new_keys = names
             .iter()
             .filter(|name| self.find(name).is_none())
             .count();
-        let room = self.max_keys - self.keys.len() + self.free.len();
-        if new > room {
+        let available_ids = self.max_keys - self.keys.len() + self.free.len();
+        if new_keys > available_ids {
             return Err(StoreError::NoRoomForKeys {
                 limit: self.max_keys,
             });
@@ -199,7 +200,7 @@ impl Values {
     /// Stores the value of a version.
     pub(super) fn store(&mut self, key: KeyId, version: Version, content: Arc<Content>) {
         self.bytes += content.bytes.len();
-        self.keys[key].written.push((version.number(), content));
+        self.keys[key].versions.push((version.number(), content));
     }
 
     /// The value of a version; `None` if it is a delete, was never written, or has expired.
@@ -208,7 +209,7 @@ impl Values {
             return None;
         }
         self.keys[key]
-            .written
+            .versions
             .iter()
             .rev()
             .find(|(number, _)| *number == version.number())
@@ -218,40 +219,41 @@ impl Values {
     /// If all caches have been renewed since the last release: drops the values that no replica had
     /// then, and frees the numbers of unused keys without values. Returns these keys. `held` gives
     /// the versions of a key at all replicas.
-    pub(super) fn release(
+    pub(super) fn collect_garbage(
         &mut self,
         now: Time,
-        held: impl Fn(KeyId) -> Vec<Version>,
+        replica_versions: impl Fn(KeyId) -> Vec<Version>,
     ) -> Vec<KeyId> {
-        if now.since(self.last_release) < self.cached {
+        if now.since(self.last_gc) < self.grace_period {
             return Vec::new();
         }
-        self.last_release = now;
+        self.last_gc = now;
 
-        let mut unused = Vec::new();
-        self.numbers.retain(|_, &mut number| {
-            let key = &mut self.keys[number];
+        let mut unused_ids = Vec::new();
+        self.ids.retain(|_, &mut id| {
+            let key = &mut self.keys[id];
             // Both tiers follow the time that a read asks for.
-            if now.since(key.checked) < self.cached + key.cache_ttl + key.cache_ttl {
+            if now.since(key.checked_at) < self.grace_period + key.max_cache_ttl + key.max_cache_ttl
+            {
                 return true;
             }
 
-            let was_used = key.last_use > key.checked;
+            let was_used = key.last_use > key.checked_at;
             self.bytes -= key.drop_old_values();
-            key.oldest = oldest_reachable(&held(number));
-            key.checked = now;
-            if was_used || !key.written.is_empty() {
+            key.oldest_reachable = oldest_reachable(&replica_versions(id));
+            key.checked_at = now;
+            if was_used || !key.versions.is_empty() {
                 return true;
             }
 
-            key.cache_ttl = Duration::ZERO;
-            unused.push(number);
+            key.max_cache_ttl = Duration::ZERO;
+            unused_ids.push(id);
             false
         });
 
         self.free.append(&mut self.retired);
-        self.retired.clone_from(&unused);
-        unused
+        self.retired.clone_from(&unused_ids);
+        unused_ids
     }
 
     /// The keys with a prefix after the key `after`, in order of their names.
@@ -265,11 +267,11 @@ impl Values {
             Some(after) if after >= prefix => Bound::Excluded(KeyName::new(entry_point, after)),
             _ => Bound::Included(KeyName::new(entry_point, prefix)),
         };
-        self.numbers
+        self.ids
             .range((start, Bound::Unbounded))
             .take_while(move |(name, _)| {
                 name.namespace == entry_point.name && name.key.starts_with(prefix)
             })
-            .map(|(name, &number)| (&name.key, number))
+            .map(|(name, &id)| (&name.key, id))
     }
 }

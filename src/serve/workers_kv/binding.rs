@@ -7,19 +7,19 @@ use serde_json::json;
 
 use edgelag_base::LocationIx;
 
-use super::limits::VALUE_BYTES;
+use super::limits::MAX_VALUE_BYTES;
 use super::miniflare;
-use super::namespace::{Caller, KeyPage, KvNamespace, Upload, expiration_in};
+use super::namespace::{Caller, KeyPage, KvNamespace, Upload, parse_expiration};
 use crate::http::body;
 use crate::http::rejection::Rejection;
-use crate::http::request::{Query, segments};
+use crate::http::request::{Query, path_segments};
 use crate::http::response::{Response, json, ok};
 use crate::http::server::Server;
-use crate::store::Completed;
+use crate::store::CompletedOp;
 
-const METADATA: &str = "cf-kv-metadata";
+const METADATA_HEADER: &str = "cf-kv-metadata";
 /// Maximum size of the body of a bulk get, in bytes; far more than its keys need.
-const BULK_GET_BYTES: usize = 1 << 20;
+const MAX_BULK_GET_BYTES: usize = 1 << 20;
 
 /// Handles a request from a Worker.
 pub(crate) async fn respond(
@@ -27,19 +27,19 @@ pub(crate) async fn respond(
     request: Request<Incoming>,
     port_location: Option<LocationIx>,
 ) -> Result<Response, Rejection> {
-    let request = miniflare::original(request)?;
+    let request = miniflare::restore_request(request)?;
     let entry_point = server.entry_point(&request, port_location)?;
     let namespace = KvNamespace::new(server, entry_point, server.store(&request)?);
 
     let query = Query::new(request.uri())?;
-    let path = segments(request.uri())?;
+    let path = path_segments(request.uri())?;
     let path: Vec<&str> = path.iter().map(String::as_str).collect();
     match (request.method().clone(), &path[..]) {
         (Method::GET, [""]) => list(&namespace, &query).await,
-        (Method::POST, ["bulk", "get"]) => get_several(&namespace, request.into_body()).await,
+        (Method::POST, ["bulk", "get"]) => bulk_get(&namespace, request.into_body()).await,
         (Method::GET, [key]) => get(&namespace, key, &query).await,
         (Method::PUT, [key]) => put(&namespace, key, &query, request).await,
-        (Method::DELETE, [key]) => Ok(with_verdict(ok(""), &namespace.delete(key).await?)),
+        (Method::DELETE, [key]) => Ok(with_diagnostics(ok(""), &namespace.delete(key).await?)),
         (_, [_]) => Err(Rejection::new(
             StatusCode::METHOD_NOT_ALLOWED,
             "Method Not Allowed",
@@ -53,14 +53,14 @@ async fn get(namespace: &KvNamespace, key: &str, query: &Query) -> Result<Respon
     let Some(content) = &read.content else {
         let mut response = ok("");
         *response.status_mut() = StatusCode::NOT_FOUND;
-        return Ok(with_verdict(response, &read));
+        return Ok(with_diagnostics(response, &read));
     };
 
     let mut response = ok(content.bytes.clone());
     if let Some(metadata) = &content.metadata {
-        set_header(&mut response, METADATA, metadata);
+        set_header(&mut response, METADATA_HEADER, metadata);
     }
-    Ok(with_verdict(response, &read))
+    Ok(with_diagnostics(response, &read))
 }
 
 async fn put(
@@ -69,20 +69,20 @@ async fn put(
     query: &Query,
     request: Request<Incoming>,
 ) -> Result<Response, Rejection> {
-    let metadata = request.headers().get(METADATA);
+    let metadata = request.headers().get(METADATA_HEADER);
     let upload = Upload {
         metadata: metadata.map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned()),
-        expiration: expiration_in(query)?,
-        bytes: body::read(request.into_body(), VALUE_BYTES, namespace.memory).await?,
+        expiration: parse_expiration(query)?,
+        bytes: body::read(request.into_body(), MAX_VALUE_BYTES, namespace.memory).await?,
     };
 
     let write = namespace.put(key, upload).await?;
-    Ok(with_verdict(ok(""), &write))
+    Ok(with_diagnostics(ok(""), &write))
 }
 
-async fn get_several(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
-    let request = body::read_json(body, BULK_GET_BYTES, namespace.memory).await?;
-    Ok(json(&namespace.get_several(request).await?))
+async fn bulk_get(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
+    let request = body::read_json(body, MAX_BULK_GET_BYTES, namespace.memory).await?;
+    Ok(json(&namespace.bulk_get(request).await?))
 }
 
 async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Rejection> {
@@ -95,7 +95,7 @@ async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Reject
 }
 
 /// Adds what the simulation knows about an operation.
-fn with_verdict(mut response: Response, operation: &Completed) -> Response {
+fn with_diagnostics(mut response: Response, operation: &CompletedOp) -> Response {
     let entry = &operation.entry;
     if entry.freshness.is_some() {
         // Workers see no other header than this one, as `cacheStatus` of `getWithMetadata`.

@@ -11,23 +11,23 @@ use edgelag_model::case::SystemLimits;
 use crate::http::rejection::Rejection;
 
 /// Maximum size of a key in bytes.
-const KEY_BYTES: usize = 512;
+const MAX_KEY_BYTES: usize = 512;
 /// Maximum size of a value in bytes.
-pub(super) const VALUE_BYTES: usize = 25 << 20;
+pub(super) const MAX_VALUE_BYTES: usize = 25 << 20;
 /// Maximum size of metadata in bytes.
-pub(super) const METADATA_BYTES: usize = 1_024;
+pub(super) const MAX_METADATA_BYTES: usize = 1_024;
 /// Minimum time until a value expires, unless the scenario sets `limits.min_expiry`.
 const DEFAULT_MIN_EXPIRY: Duration = Duration::from_secs(60);
 /// Minimum `cacheTtl`, unless the scenario sets `limits.min_ttl`.
 const DEFAULT_MIN_TTL: Duration = Duration::from_secs(30);
 /// Maximum number of keys in one page of a list.
-pub(super) const LIST_KEYS: usize = 1_000;
+pub(super) const MAX_LIST_KEYS: usize = 1_000;
 /// Maximum number of keys that a Worker can read at once.
-pub(super) const BULK_GET_KEYS: usize = 100;
+pub(super) const MAX_BULK_GET_KEYS: usize = 100;
 /// Maximum number of keys in a bulk request of the REST API.
-pub(super) const BULK_KEYS: usize = 10_000;
+pub(super) const MAX_BULK_WRITE_KEYS: usize = 10_000;
 /// Maximum size of a bulk request of the REST API in bytes.
-pub(super) const BULK_BYTES: usize = 100 << 20;
+pub(super) const MAX_BULK_BYTES: usize = 100 << 20;
 
 /// When a value expires.
 #[derive(Clone, Copy, Debug)]
@@ -48,7 +48,7 @@ impl Expiration {
 /// The limits of a namespace that its scenario can change.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
-    value_bytes: u64,
+    max_value_bytes: u64,
     min_ttl: Duration,
     min_expiry: Duration,
 }
@@ -56,7 +56,7 @@ pub(super) struct Limits {
 impl Limits {
     pub(super) fn new(system: Option<&SystemLimits>) -> Limits {
         let mut limits = Limits {
-            value_bytes: VALUE_BYTES as u64,
+            max_value_bytes: MAX_VALUE_BYTES as u64,
             min_ttl: DEFAULT_MIN_TTL,
             min_expiry: DEFAULT_MIN_EXPIRY,
         };
@@ -65,7 +65,7 @@ impl Limits {
         };
 
         if let Some(value) = system.value {
-            limits.value_bytes = value.as_u64();
+            limits.max_value_bytes = value.as_u64();
         }
         limits.min_ttl = system.min_ttl.unwrap_or(limits.min_ttl);
         limits.min_expiry = system.min_expiry.unwrap_or(limits.min_expiry);
@@ -84,11 +84,11 @@ impl Limits {
     }
 
     pub(super) fn check_value(self, value: &[u8]) -> Result<(), Rejection> {
-        if value.len() as u64 > self.value_bytes {
+        if value.len() as u64 > self.max_value_bytes {
             return Err(Rejection::too_large(format!(
                 "Value length of {} exceeds limit of {}.",
                 value.len(),
-                self.value_bytes
+                self.max_value_bytes
             )));
         }
         Ok(())
@@ -133,10 +133,12 @@ pub(super) fn check_key(key: &str) -> Result<(), Rejection> {
     }
 
     let length = key.len();
-    if length > KEY_BYTES {
+    if length > MAX_KEY_BYTES {
         return Err(Rejection::new(
             StatusCode::URI_TOO_LONG,
-            format!("UTF-8 encoded length of {length} exceeds key length limit of {KEY_BYTES}."),
+            format!(
+                "UTF-8 encoded length of {length} exceeds key length limit of {MAX_KEY_BYTES}."
+            ),
         ));
     }
     Ok(())
@@ -144,9 +146,9 @@ pub(super) fn check_key(key: &str) -> Result<(), Rejection> {
 
 pub(super) fn check_metadata(metadata: &str) -> Result<(), Rejection> {
     let length = metadata.len();
-    if length > METADATA_BYTES {
+    if length > MAX_METADATA_BYTES {
         return Err(Rejection::too_large(format!(
-            "Metadata length of {length} exceeds limit of {METADATA_BYTES}."
+            "Metadata length of {length} exceeds limit of {MAX_METADATA_BYTES}."
         )));
     }
     Ok(())
@@ -156,8 +158,8 @@ pub(super) fn check_metadata(metadata: &str) -> Result<(), Rejection> {
 pub(super) fn check_page_size(name: &str, keys: u64) -> Result<(), Rejection> {
     let bound = if keys == 0 {
         "greater than 0".to_owned()
-    } else if keys > LIST_KEYS as u64 {
-        format!("less than {LIST_KEYS}")
+    } else if keys > MAX_LIST_KEYS as u64 {
+        format!("less than {MAX_LIST_KEYS}")
     } else {
         return Ok(());
     };
@@ -172,18 +174,18 @@ pub(super) fn check_bulk_get(keys: usize) -> Result<(), Rejection> {
             "You must request a minimum of 1 key",
         ));
     }
-    if keys > BULK_GET_KEYS {
+    if keys > MAX_BULK_GET_KEYS {
         return Err(Rejection::bad_request(format!(
-            "You can request a maximum of {BULK_GET_KEYS} keys"
+            "You can request a maximum of {MAX_BULK_GET_KEYS} keys"
         )));
     }
     Ok(())
 }
 
 pub(super) fn check_bulk_write(keys: usize) -> Result<(), Rejection> {
-    if keys > BULK_KEYS {
+    if keys > MAX_BULK_WRITE_KEYS {
         return Err(Rejection::bad_request(format!(
-            "A request can contain at most {BULK_KEYS} keys"
+            "A request can contain at most {MAX_BULK_WRITE_KEYS} keys"
         )));
     }
     Ok(())

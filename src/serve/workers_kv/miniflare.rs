@@ -6,18 +6,18 @@ use hyper::{Request, Uri};
 
 use crate::http::rejection::Rejection;
 
-const URL: HeaderName = HeaderName::from_static("mf-url");
+const URL_HEADER: HeaderName = HeaderName::from_static("mf-url");
 const HEADER_PREFIX: &str = "mf-header-";
 
 /// The original request; other requests stay as they are.
-pub(super) fn original<B>(mut request: Request<B>) -> Result<Request<B>, Rejection> {
+pub(super) fn restore_request<B>(mut request: Request<B>) -> Result<Request<B>, Rejection> {
     let query = request.uri().query().unwrap_or_default();
     if query.starts_with("MF-Binding=") {
         // miniflare also asks for a connection for remote procedure calls, but works without one.
         return Err(Rejection::not_found("Not Found"));
     }
 
-    let Some(url) = request.headers().get(URL) else {
+    let Some(url) = request.headers().get(URL_HEADER) else {
         return Ok(request);
     };
     let url =
@@ -42,12 +42,12 @@ mod tests {
 
     /// A list request as recorded from miniflare 4: its URL has no path.
     #[test]
-    fn the_original_request_is_restored() {
+    fn restores_original_request() {
         let request = Request::builder()
             .uri("/")
             .header("MF-URL", "https://fake-host?key_count_limit=3")
             .header("MF-Header-CF-KV-Metadata", "{}");
-        let request = original(request.body(()).unwrap()).unwrap();
+        let request = restore_request(request.body(()).unwrap()).unwrap();
         assert_eq!(
             (request.uri().path(), request.uri().query()),
             ("/", Some("key_count_limit=3"))

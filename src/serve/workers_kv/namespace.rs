@@ -9,14 +9,14 @@ use serde_json::{Map, Value, json};
 
 use edgelag_base::Duration;
 
-use super::limits::{self, Expiration, LIST_KEYS, Limits, VALUE_BYTES};
+use super::limits::{self, Expiration, Limits, MAX_LIST_KEYS, MAX_VALUE_BYTES};
 use crate::clock::unix_seconds;
 use crate::http::rejection::Rejection;
 use crate::http::request::Query;
 use crate::http::server::Server;
 use crate::scenario::EntryPoint;
 use crate::store::{
-    Action, Completed, Content, ListQuery, MemoryLimit, NewValue, Operation, StoreClient,
+    Action, CompletedOp, Content, ListQuery, MemoryLimit, NewValue, Operation, StoreClient,
 };
 
 /// A namespace of a session, as clients at one location see it.
@@ -99,26 +99,23 @@ impl KvNamespace {
         &self,
         key: &str,
         cache_ttl: Option<u64>,
-    ) -> Result<Completed, Rejection> {
+    ) -> Result<CompletedOp, Rejection> {
         self.execute_one(self.checked_get(key, cache_ttl)?).await
     }
 
-    pub(super) async fn put(&self, key: &str, upload: Upload) -> Result<Completed, Rejection> {
+    pub(super) async fn put(&self, key: &str, upload: Upload) -> Result<CompletedOp, Rejection> {
         self.execute_one(self.checked_put(key, upload)?).await
     }
 
-    pub(super) async fn delete(&self, key: &str) -> Result<Completed, Rejection> {
+    pub(super) async fn delete(&self, key: &str) -> Result<CompletedOp, Rejection> {
         self.execute_one(checked_delete(key)?).await
     }
 
     /// The values of several keys; null for those that were not found.
-    pub(super) async fn get_several(
-        &self,
-        request: BulkGet,
-    ) -> Result<Map<String, Value>, Rejection> {
+    pub(super) async fn bulk_get(&self, request: BulkGet) -> Result<Map<String, Value>, Rejection> {
         limits::check_bulk_get(request.keys.len())?;
-        let value_type = ValueType::named(request.value_type.as_deref().unwrap_or("text"))?;
-        let cache_ttl = request.cache_ttl.as_ref().map(whole_seconds);
+        let value_type = ValueType::parse(request.value_type.as_deref().unwrap_or("text"))?;
+        let cache_ttl = request.cache_ttl.as_ref().map(parse_seconds);
 
         let mut operations = Vec::new();
         for key in &request.keys {
@@ -134,7 +131,7 @@ impl KvNamespace {
                 .as_ref()
                 .map_or(0, |content| content.bytes.len());
         }
-        if size > VALUE_BYTES {
+        if size > MAX_VALUE_BYTES {
             return Err(Rejection::too_large(
                 "Total size of request exceeds the limit of 25MB",
             ));
@@ -162,7 +159,7 @@ impl KvNamespace {
             Caller::Worker => "key_count_limit",
             Caller::RestApi => "limit",
         };
-        let limit = query.number(limit_name)?.unwrap_or(LIST_KEYS as u64);
+        let limit = query.number(limit_name)?.unwrap_or(MAX_LIST_KEYS as u64);
         limits::check_page_size(limit_name, limit)?;
 
         let list_query = ListQuery {
@@ -171,7 +168,7 @@ impl KvNamespace {
             // (developers.cloudflare.com/kv/api/list-keys, stored 2025).
             uses_cache: caller == Caller::Worker,
             prefix: query.get("prefix").unwrap_or_default().to_owned(),
-            after: query.get("cursor").map(key_of_cursor).transpose()?,
+            after: query.get("cursor").map(decode_cursor).transpose()?,
             limit: limit as usize,
         };
         let page = self.store.list(list_query).await?;
@@ -199,14 +196,14 @@ impl KvNamespace {
     pub(super) async fn execute(
         &self,
         operations: Vec<Operation>,
-    ) -> Result<Vec<Completed>, Rejection> {
+    ) -> Result<Vec<CompletedOp>, Rejection> {
         Ok(self
             .store
-            .operate(self.entry_point.clone(), operations)
+            .execute(self.entry_point.clone(), operations)
             .await?)
     }
 
-    async fn execute_one(&self, operation: Operation) -> Result<Completed, Rejection> {
+    async fn execute_one(&self, operation: Operation) -> Result<CompletedOp, Rejection> {
         let completed = self.execute(vec![operation]).await?.remove(0);
         check_success(&completed)?;
         Ok(completed)
@@ -214,7 +211,7 @@ impl KvNamespace {
 
     fn checked_get(&self, key: &str, cache_ttl: Option<u64>) -> Result<Operation, Rejection> {
         limits::check_key(key)?;
-        let cache_ttl = cache_ttl.map(span_of_seconds);
+        let cache_ttl = cache_ttl.map(duration_from_secs);
         if let Some(ttl) = cache_ttl {
             self.limits.check_cache_ttl(ttl)?;
         }
@@ -240,7 +237,7 @@ impl KvNamespace {
             // has been advanced.
             let now = unix_seconds();
             let seconds = self.limits.seconds_until(expiration, now)?;
-            value.ttl = Some(span_of_seconds(seconds));
+            value.ttl = Some(duration_from_secs(seconds));
             value.expiration = Some(now.saturating_add(seconds));
         }
         Ok(Operation {
@@ -258,7 +255,7 @@ pub(super) fn checked_delete(key: &str) -> Result<Operation, Rejection> {
     })
 }
 
-fn check_success(operation: &Completed) -> Result<(), Rejection> {
+fn check_success(operation: &CompletedOp) -> Result<(), Rejection> {
     match operation.failure {
         Some(failure) => Err(failure.into()),
         None => Ok(()),
@@ -266,7 +263,7 @@ fn check_success(operation: &Completed) -> Result<(), Rejection> {
 }
 
 impl ValueType {
-    fn named(name: &str) -> Result<ValueType, Rejection> {
+    fn parse(name: &str) -> Result<ValueType, Rejection> {
         match name {
             "text" => Ok(ValueType::Text),
             "json" => Ok(ValueType::Json),
@@ -289,7 +286,7 @@ impl ValueType {
 }
 
 /// The expiration in the parameters of a put.
-pub(super) fn expiration_in(query: &Query) -> Result<Option<Expiration>, Rejection> {
+pub(super) fn parse_expiration(query: &Query) -> Result<Option<Expiration>, Rejection> {
     Ok(Expiration::new(
         query.number("expiration")?,
         query.number("expiration_ttl")?,
@@ -303,7 +300,7 @@ pub(super) fn parse_metadata(metadata: Option<&str>) -> Value {
         .unwrap_or_default()
 }
 
-fn key_of_cursor(cursor: &str) -> Result<String, Rejection> {
+fn decode_cursor(cursor: &str) -> Result<String, Rejection> {
     if let Ok(bytes) = BASE64_URL_SAFE_NO_PAD.decode(cursor)
         && let Ok(key) = String::from_utf8(bytes)
     {
@@ -313,13 +310,13 @@ fn key_of_cursor(cursor: &str) -> Result<String, Rejection> {
 }
 
 /// Anything but a whole number counts as 0, which is below the usual minimum.
-fn whole_seconds(value: &Value) -> u64 {
+fn parse_seconds(value: &Value) -> u64 {
     match value {
         Value::String(text) => text.parse().unwrap_or(0),
         other => other.as_u64().unwrap_or(0),
     }
 }
 
-fn span_of_seconds(seconds: u64) -> Duration {
+fn duration_from_secs(seconds: u64) -> Duration {
     Duration::from_secs(seconds)
 }

@@ -12,13 +12,15 @@ use hyper::{Method, Request, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::limits::{BULK_BYTES, Expiration, METADATA_BYTES, VALUE_BYTES, check_bulk_write};
+use super::limits::{
+    Expiration, MAX_BULK_BYTES, MAX_METADATA_BYTES, MAX_VALUE_BYTES, check_bulk_write,
+};
 use super::namespace::{
-    Caller, KeyPage, KvNamespace, Upload, checked_delete, expiration_in, parse_metadata,
+    Caller, KeyPage, KvNamespace, Upload, checked_delete, parse_expiration, parse_metadata,
 };
 use crate::http::body;
 use crate::http::rejection::Rejection;
-use crate::http::request::{Query, header_text, segments};
+use crate::http::request::{Query, header_text, path_segments};
 use crate::http::response::{Response, json, ok};
 use crate::http::server::Server;
 use crate::store::{Content, Operation};
@@ -26,7 +28,7 @@ use crate::store::{Content, Operation};
 /// The code of the API for a missing key.
 const KEY_NOT_FOUND: u16 = 10_009;
 /// Maximum size of a form in bytes. It has a few lines around value and metadata.
-const FORM_BYTES: usize = VALUE_BYTES + METADATA_BYTES + 4_096;
+const MAX_FORM_BYTES: usize = MAX_VALUE_BYTES + MAX_METADATA_BYTES + 4_096;
 
 /// Handles a REST API request.
 pub(crate) async fn respond(server: &Server, request: Request<Incoming>) -> Response {
@@ -37,7 +39,7 @@ pub(crate) async fn respond(server: &Server, request: Request<Incoming>) -> Resp
 }
 
 async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, Rejection> {
-    let path = segments(request.uri())?;
+    let path = path_segments(request.uri())?;
     let path: Vec<&str> = path.iter().map(String::as_str).collect();
     let [
         "client",
@@ -82,10 +84,10 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, 
             Ok(success(&Value::Null))
         }
         (Method::GET, ["keys"]) => list(namespace, &Query::new(request.uri())?).await,
-        (Method::PUT, ["bulk"]) => put_several(namespace, request.into_body()).await,
-        (Method::POST, ["bulk", "get"]) => get_several(namespace, request.into_body()).await,
+        (Method::PUT, ["bulk"]) => bulk_put(namespace, request.into_body()).await,
+        (Method::POST, ["bulk", "get"]) => bulk_get(namespace, request.into_body()).await,
         (Method::DELETE, ["bulk"]) | (Method::POST, ["bulk", "delete"]) => {
-            delete_several(namespace, request.into_body()).await
+            bulk_delete(namespace, request.into_body()).await
         }
         (Method::DELETE, []) => Err(Rejection::bad_request(
             "The scenario defines the namespaces",
@@ -101,7 +103,7 @@ async fn create_namespace(server: &Server, body: Incoming) -> Result<Response, R
         title: String,
     }
 
-    let NewNamespace { title } = body::read_json(body, BULK_BYTES, server.memory).await?;
+    let NewNamespace { title } = body::read_json(body, MAX_BULK_BYTES, server.memory).await?;
     server.central_entry_point(Some(&title))?;
     Ok(success(&describe_namespace(&title)))
 }
@@ -137,12 +139,12 @@ async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Reject
 
 /// The value of a put: the whole body, or the parts of a form with metadata.
 async fn read_upload(server: &Server, request: Request<Incoming>) -> Result<Upload, Rejection> {
-    let expiration = expiration_in(&Query::new(request.uri())?)?;
+    let expiration = parse_expiration(&Query::new(request.uri())?)?;
     let content_type = header_text(&request, CONTENT_TYPE)
         .unwrap_or_default()
         .to_owned();
     if !content_type.starts_with("multipart/form-data") {
-        let bytes = body::read(request.into_body(), VALUE_BYTES, server.memory).await?;
+        let bytes = body::read(request.into_body(), MAX_VALUE_BYTES, server.memory).await?;
         return Ok(Upload {
             bytes,
             metadata: None,
@@ -150,7 +152,7 @@ async fn read_upload(server: &Server, request: Request<Incoming>) -> Result<Uplo
         });
     }
 
-    let form = body::read(request.into_body(), FORM_BYTES, server.memory).await?;
+    let form = body::read(request.into_body(), MAX_FORM_BYTES, server.memory).await?;
     let parts = body::form_parts(&content_type, &form, ["value", "metadata"]);
     let Some([Some(value), metadata]) = parts else {
         return Err(Rejection::bad_request("The form has no part `value`"));
@@ -175,8 +177,8 @@ struct KeyValue {
     expiration_ttl: Option<u64>,
 }
 
-async fn put_several(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
-    let pairs: Vec<KeyValue> = body::read_json(body, BULK_BYTES, namespace.memory).await?;
+async fn bulk_put(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
+    let pairs: Vec<KeyValue> = body::read_json(body, MAX_BULK_BYTES, namespace.memory).await?;
     check_bulk_write(pairs.len())?;
 
     let mut operations = Vec::new();
@@ -195,41 +197,41 @@ async fn put_several(namespace: &KvNamespace, body: Incoming) -> Result<Response
         };
         operations.push(namespace.checked_put(&pair.key, upload)?);
     }
-    write_several(namespace, operations).await
+    bulk_write(namespace, operations).await
 }
 
-async fn delete_several(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
-    let keys: Vec<String> = body::read_json(body, BULK_BYTES, namespace.memory).await?;
+async fn bulk_delete(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
+    let keys: Vec<String> = body::read_json(body, MAX_BULK_BYTES, namespace.memory).await?;
     check_bulk_write(keys.len())?;
 
     let mut operations = Vec::new();
     for key in &keys {
         operations.push(checked_delete(key)?);
     }
-    write_several(namespace, operations).await
+    bulk_write(namespace, operations).await
 }
 
 /// Executes puts or deletes at the same time, and names the keys for which they failed.
-async fn write_several(
+async fn bulk_write(
     namespace: &KvNamespace,
     operations: Vec<Operation>,
 ) -> Result<Response, Rejection> {
-    let mut successful = 0_usize;
-    let mut unsuccessful = Vec::new();
+    let mut success_count = 0_usize;
+    let mut failed_keys = Vec::new();
     for write in namespace.execute(operations).await? {
         match write.failure {
-            None => successful += 1,
-            Some(_) => unsuccessful.push(write.entry.key),
+            None => success_count += 1,
+            Some(_) => failed_keys.push(write.entry.key),
         }
     }
 
-    let result = json!({ "successful_key_count": successful, "unsuccessful_keys": unsuccessful });
+    let result = json!({ "successful_key_count": success_count, "unsuccessful_keys": failed_keys });
     Ok(success(&result))
 }
 
-async fn get_several(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
-    let request = body::read_json(body, BULK_BYTES, namespace.memory).await?;
-    let values = namespace.get_several(request).await?;
+async fn bulk_get(namespace: &KvNamespace, body: Incoming) -> Result<Response, Rejection> {
+    let request = body::read_json(body, MAX_BULK_BYTES, namespace.memory).await?;
+    let values = namespace.bulk_get(request).await?;
     Ok(success(&json!({ "values": values })))
 }
 

@@ -15,14 +15,14 @@ const NO_CACHE: &str = "const noCache :Workerd.Worker = (
 ";
 
 /// The configuration for locations, each with the address of its store.
-pub(crate) fn text(ports: &[(&str, SocketAddr)]) -> String {
+pub(crate) fn render(locations: &[(&str, SocketAddr)]) -> String {
     let mut services = String::new();
     let mut sockets = String::new();
     let mut workers = String::new();
-    for (at, (location, address)) in ports.iter().enumerate() {
+    for (index, (location, address)) in locations.iter().enumerate() {
         // Identifiers of Cap'n Proto contain only letters and digits.
-        let name = format!("at{at}");
-        let port = usize::from(FIRST_PORT) + at;
+        let name = format!("at{index}");
+        let port = usize::from(FIRST_PORT) + index;
 
         let _ = writeln!(
             services,

@@ -6,7 +6,7 @@
 //! holds the old value when it is read.
 
 use edgelag_base::{Duration, KeyId, LocationIx, Time};
-use edgelag_model::cache::{Demand, KeptBy, Snapshot, Tier};
+use edgelag_model::cache::{KeptBy, LookupMode, ReadResponse, Tier};
 
 use super::CacheHandler;
 use crate::event::CacheId;
@@ -18,7 +18,7 @@ use crate::requests::Request;
 struct ServedEntry {
     cache: CacheId,
     key: KeyId,
-    snapshot: Snapshot,
+    value: ReadResponse,
     source: ResponseSource,
 }
 
@@ -29,27 +29,27 @@ impl CacheHandler<'_, '_> {
         &mut self,
         cache: CacheId,
         key: KeyId,
-        snapshot: Snapshot,
+        value: ReadResponse,
         source: ResponseSource,
-    ) -> Snapshot {
+    ) -> ReadResponse {
         // If the only cache always gets fresh values, the source of the response shows the cause.
-        if self.tiers.only_cache_is_to_blame {
-            return snapshot;
+        if self.tiers.has_single_staleness_source {
+            return value;
         }
 
         let now = self.context.now();
-        let mut response = snapshot;
-        let verdict = self
+        let mut response = value;
+        let check = self
             .meter
-            .verdict(self.group, key, snapshot.version, now, now);
-        if verdict.is_stale() {
+            .check_read(self.group, key, value.version, now, now);
+        if check.is_stale() {
             let entry = ServedEntry {
                 cache,
                 key,
-                snapshot,
+                value,
                 source,
             };
-            response.kept_by = self.keeper(entry, verdict.first_missed, now);
+            response.kept_by = self.assign_blame(entry, check.first_missed, now);
         }
 
         if cache.tier != self.tiers.spec.first_tier() {
@@ -63,34 +63,34 @@ impl CacheHandler<'_, '_> {
 
     /// Whether nothing behind a cache can be to blame for a value that it has stored, because the
     /// value was still fresh when it left there.
-    pub(crate) fn was_fresh_on_arrival(&mut self, key: KeyId, stored: Snapshot) -> bool {
-        if self.tiers.only_cache_is_to_blame {
+    pub(crate) fn was_fresh_on_arrival(&mut self, key: KeyId, value: ReadResponse) -> bool {
+        if self.tiers.has_single_staleness_source {
             return true;
         }
 
-        let just_after = stored.relayed_at + Duration::from_nanos(1);
-        let verdict = self
+        let just_after = value.relayed_at + Duration::from_nanos(1);
+        let check = self
             .meter
-            .verdict(self.group, key, stored.version, just_after, just_after);
-        !verdict.is_stale()
+            .check_read(self.group, key, value.version, just_after, just_after);
+        !check.is_stale()
     }
 
     /// The entry that is to blame; `None` for the replicas.
-    fn keeper(&self, entry: ServedEntry, missed: Time, now: Time) -> Option<KeptBy> {
+    fn assign_blame(&self, entry: ServedEntry, overwritten_at: Time, now: Time) -> Option<KeptBy> {
         let ServedEntry {
             cache,
             key,
-            snapshot,
+            value,
             source,
         } = entry;
 
-        if missed <= snapshot.read_at && self.replicas_hold(cache.location, key, snapshot, now) {
+        if overwritten_at <= value.read_at && self.replicas_hold(cache.location, key, value, now) {
             return None;
         }
-        if missed <= snapshot.relayed_at
-            && let Some(behind) = self.same_value_behind(entry, now)
+        if overwritten_at <= value.relayed_at
+            && let Some(upstream) = self.same_value_upstream(entry, now)
         {
-            return self.keeper(behind, missed, now);
+            return self.assign_blame(upstream, overwritten_at, now);
         }
 
         Some(match source {
@@ -102,24 +102,30 @@ impl CacheHandler<'_, '_> {
 
     /// Whether the replicas that the caches of a location ask have nothing newer than a value. Of
     /// several routes, an arbitrary one counts.
-    fn replicas_hold(&self, reader: LocationIx, key: KeyId, value: Snapshot, now: Time) -> bool {
+    fn replicas_hold(
+        &self,
+        reader: LocationIx,
+        key: KeyId,
+        value: ReadResponse,
+        now: Time,
+    ) -> bool {
         let upper = self.tiers.spec.upper.as_ref();
         let from = upper.map_or(reader, |upper| upper.location_for(reader));
 
-        let held = self.group.version_on_route(
+        let replica_version = self.group.version_on_route(
             Request::new(self.tiers.index, from, key, self.group.stream),
             now,
         );
-        self.group.sees(key, value.version, held)
+        self.group.sees(key, value.version, replica_version)
     }
 
     /// The nearest entry behind a cache that would answer it with the same value.
-    fn same_value_behind(&self, entry: ServedEntry, now: Time) -> Option<ServedEntry> {
+    fn same_value_upstream(&self, entry: ServedEntry, now: Time) -> Option<ServedEntry> {
         let mut tier = entry.cache.tier;
         loop {
-            tier = self.tiers.spec.tier_behind(tier)?;
-            if let Some(behind) = self.same_value_in(tier, entry, now) {
-                return Some(behind);
+            tier = self.tiers.spec.upstream_tier(tier)?;
+            if let Some(upstream) = self.same_value_in(tier, entry, now) {
+                return Some(upstream);
             }
         }
     }
@@ -131,14 +137,14 @@ impl CacheHandler<'_, '_> {
                 let hit = self
                     .tiers
                     .get(cache)
-                    .decide(entry.key, Demand::Any, now)
+                    .decide(entry.key, LookupMode::Any, now)
                     .action
                     .hit()?;
-                let is_same = hit.snapshot.version.number() == entry.snapshot.version.number();
+                let is_same = hit.response.version.number() == entry.value.version.number();
                 is_same.then(|| ServedEntry {
                     cache,
                     key: entry.key,
-                    snapshot: hit.snapshot,
+                    value: hit.response,
                     source: hit.into(),
                 })
             })

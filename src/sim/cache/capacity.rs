@@ -2,7 +2,7 @@
 //! namespace, or to a site, where all namespaces share it. Each namespace stores its own entries.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx};
-use edgelag_model::cache::{BoundedCache, Demand, EntryChange, Input, Object, Tier};
+use edgelag_model::cache::{BoundedCache, CacheInput, EntryChange, LookupMode, Object, Tier};
 use edgelag_model::case::{CacheGroup, Case, LimitedCaches, Namespace};
 
 use super::tiers::served_location;
@@ -23,7 +23,7 @@ pub(super) struct BoundedCaches {
     /// Those of sites.
     shared: ByTier,
     /// Those of each namespace.
-    own: Vec<ByTier>,
+    per_namespace: Vec<ByTier>,
     /// A reusable buffer for evicted objects.
     evicted: Vec<Object>,
 }
@@ -38,37 +38,37 @@ impl BoundedCaches {
         let limits_local_caches = case
             .namespaces
             .iter()
-            .any(|spec| spec.own_limited_caches(Tier::Local).is_some());
-        if !case.limits_caches() && !limits_local_caches {
+            .any(|spec| spec.dedicated_limited_caches(Tier::Local).is_some());
+        if !case.has_limited_caches() && !limits_local_caches {
             return None;
         }
 
-        let mut all = BoundedCaches {
+        let mut bounded_caches = BoundedCaches {
             shared: ByTier::default(),
-            own: case.namespaces.iter().map(|_| ByTier::default()).collect(),
+            per_namespace: case.namespaces.iter().map(|_| ByTier::default()).collect(),
             evicted: Vec::new(),
         };
         let locations = (0..case.locations.len()).map(LocationIx::from_position);
         for location in locations.filter(|&location| is_included(location)) {
             for (index, spec) in case.namespace_indices().zip(&case.namespaces) {
-                all.add(index, spec, Tier::Local, location);
-                all.add(index, spec, Tier::Edge, location);
+                bounded_caches.add(index, spec, Tier::Local, location);
+                bounded_caches.add(index, spec, Tier::Edge, location);
                 if let Some(upper) = &spec.upper {
-                    all.add(index, spec, Tier::Upper, upper.location_for(location));
+                    bounded_caches.add(index, spec, Tier::Upper, upper.location_for(location));
                 }
             }
         }
-        Some(Box::new(all))
+        Some(Box::new(bounded_caches))
     }
 
     /// Creates the caches of a tier at a location, if they are limited and do not exist yet.
-    fn add(&mut self, index: NamespaceIx, spec: &Namespace, tier: Tier, at: LocationIx) {
+    fn add(&mut self, index: NamespaceIx, spec: &Namespace, tier: Tier, host: LocationIx) {
         let Some(LimitedCaches {
             count,
             capacity,
             is_shared,
             ..
-        }) = spec.limited_caches(tier, at)
+        }) = spec.limited_caches(tier, host)
         else {
             return;
         };
@@ -76,26 +76,31 @@ impl BoundedCaches {
         let owner = if is_shared {
             &mut self.shared
         } else {
-            &mut self.own[index]
+            &mut self.per_namespace[index]
         };
         let by_location = &mut owner[tier as usize];
-        if by_location.len() <= at.index() {
-            by_location.resize_with(at.index() + 1, Vec::new);
+        if by_location.len() <= host.index() {
+            by_location.resize_with(host.index() + 1, Vec::new);
         }
-        by_location[at].resize_with(usize::from(count), || BoundedCache::new(capacity));
+        by_location[host].resize_with(usize::from(count), || BoundedCache::new(capacity));
     }
 
     /// `None` if the capacity of this cache is not limited.
     #[inline]
     fn get_mut(&mut self, spec: &Namespace, id: CacheId) -> Option<&mut BoundedCache> {
-        self.at(id.namespace, id.tier, id.host(spec))
+        self.sub_caches_mut(id.namespace, id.tier, id.host(spec))
             .get_mut(usize::from(id.sub_cache))
     }
 
     /// The limited caches of a tier at a location.
     #[inline]
-    fn at(&mut self, namespace: NamespaceIx, tier: Tier, at: LocationIx) -> &mut [BoundedCache] {
-        [&mut self.shared, &mut self.own[namespace]]
+    fn sub_caches_mut(
+        &mut self,
+        namespace: NamespaceIx,
+        tier: Tier,
+        at: LocationIx,
+    ) -> &mut [BoundedCache] {
+        [&mut self.shared, &mut self.per_namespace[namespace]]
             .into_iter()
             .filter_map(|owner| owner[tier as usize].get_mut(at.index()))
             .find(|caches| !caches.is_empty())
@@ -104,7 +109,7 @@ impl BoundedCaches {
 
     /// Empties the caches of a tier at a location.
     pub(super) fn clear_at(&mut self, namespace: NamespaceIx, tier: Tier, location: LocationIx) {
-        for cache in self.at(namespace, tier, location) {
+        for cache in self.sub_caches_mut(namespace, tier, location) {
             cache.clear();
         }
     }
@@ -114,8 +119,8 @@ impl CacheHandler<'_, '_> {
     /// Tells the eviction policy, if there is one, that an entry was used.
     #[inline]
     pub(super) fn record_use(&mut self, cache: CacheId, key: KeyId) {
-        if let Some(all) = &mut self.shared.bounded
-            && let Some(bounded) = all.get_mut(self.tiers.spec, cache)
+        if let Some(bounded_caches) = &mut self.shared.bounded
+            && let Some(bounded) = bounded_caches.get_mut(self.tiers.spec, cache)
         {
             bounded.record_use(Object::new(cache.namespace, key));
         }
@@ -123,15 +128,15 @@ impl CacheHandler<'_, '_> {
 
     /// Accounts for the space that a changed entry takes or frees.
     pub(super) fn update_capacity(&mut self, cache: CacheId, key: KeyId, change: EntryChange) {
-        let Some(all) = &mut self.shared.bounded else {
+        let Some(bounded_caches) = &mut self.shared.bounded else {
             return;
         };
         let trial = self.context.trial;
         let object = Object::new(cache.namespace, key);
 
-        let mut evicted = std::mem::take(&mut all.evicted);
+        let mut evicted = std::mem::take(&mut bounded_caches.evicted);
         let mut fits = true;
-        if let Some(bounded) = all.get_mut(self.tiers.spec, cache) {
+        if let Some(bounded) = bounded_caches.get_mut(self.tiers.spec, cache) {
             match change {
                 EntryChange::Replaced | EntryChange::Expired => {}
                 EntryChange::Removed => bounded.remove(object),
@@ -146,38 +151,38 @@ impl CacheHandler<'_, '_> {
         }
 
         for victim in evicted.drain(..) {
-            let owner = same_cache_in(trial.case, cache, victim.namespace());
+            let owner = cache_id_in(trial.case, cache, victim.namespace());
             self.effects.emit(Effect::Evicted(owner, victim.key()));
         }
-        all.evicted = evicted;
+        bounded_caches.evicted = evicted;
 
         if !fits {
-            self.apply(cache, key, Input::Evicted);
+            self.apply(cache, key, CacheInput::Evicted);
         }
     }
 
     /// Removes an entry that has lost its space, and counts the eviction.
     pub(crate) fn evict(&mut self, cache: CacheId, key: KeyId) {
-        self.apply(cache, key, Input::Evicted);
+        self.apply(cache, key, CacheInput::Evicted);
 
         let at = cache.host(self.tiers.spec);
         if cache.tier != Tier::Local && self.context.trial.case.measures(self.context.now()) {
             let weight = self.context.weight_now(cache.namespace, key);
-            self.meter.tally.record(self.context.now(), |tally| {
-                tally.bounded_cache(cache.tier as usize, at).evictions += weight;
+            self.meter.counters.record(self.context.now(), |counters| {
+                counters.bounded_cache(cache.tier as usize, at).evictions += weight;
             });
         }
         self.context
-            .note(cache.namespace, key, || StepKind::Evicted {
+            .record_step(cache.namespace, key, || StepKind::Evicted {
                 tier: cache.tier,
                 at,
-                sub: cache.sub_cache,
+                sub_cache: cache.sub_cache,
             });
     }
 }
 
 /// The ID of a cache in another namespace that has entries in it.
-fn same_cache_in(case: &Case, cache: CacheId, namespace: NamespaceIx) -> CacheId {
+fn cache_id_in(case: &Case, cache: CacheId, namespace: NamespaceIx) -> CacheId {
     if namespace == cache.namespace {
         return cache;
     }
@@ -207,15 +212,15 @@ impl Caches<'_> {
     /// fit into. The loop is short, so that the loads overlap.
     pub(crate) fn prefetch(&mut self, id: CacheId, keys: impl Iterator<Item = KeyId>) {
         let tiers = &self.tiers[id.namespace];
-        if let Some(all) = &mut self.shared.bounded
-            && let Some(bounded) = all.get_mut(tiers.spec, id)
+        if let Some(bounded_caches) = &mut self.shared.bounded
+            && let Some(bounded) = bounded_caches.get_mut(tiers.spec, id)
         {
             let cache = tiers.get(id);
-            let mut loaded = 0;
+            let mut checksum = 0;
             for key in keys {
-                loaded ^= cache.prefetch(key) ^ bounded.prefetch(Object::new(id.namespace, key));
+                checksum ^= cache.prefetch(key) ^ bounded.prefetch(Object::new(id.namespace, key));
             }
-            std::hint::black_box(loaded);
+            std::hint::black_box(checksum);
         }
     }
 
@@ -226,7 +231,7 @@ impl Caches<'_> {
             return;
         };
 
-        let owners = std::iter::once(&bounded_caches.shared).chain(&bounded_caches.own);
+        let owners = std::iter::once(&bounded_caches.shared).chain(&bounded_caches.per_namespace);
         for (owner, tier) in owners.flat_map(|owner| [(owner, Tier::Edge), (owner, Tier::Upper)]) {
             for (position, caches) in owner[tier as usize].iter().enumerate() {
                 let host = LocationIx::from_position(position);
@@ -250,16 +255,16 @@ impl Caches<'_> {
         let end = trial.last_arrival_time(id.namespace);
         let decision = self.tiers[id.namespace]
             .get(id)
-            .decide(key, Demand::Any, end);
-        if decision.usable().is_none() {
+            .decide(key, LookupMode::Any, end);
+        if decision.servable_response().is_none() {
             return;
         }
 
         // The contents belong to one instant, so time has no weight.
         let weight = trial.key_weight(id.namespace, key);
         let host = id.host(&trial.case.namespaces[id.namespace]);
-        let tally = meter.tally.total.bounded_cache(id.tier as usize, host);
-        tally.entries += weight;
-        tally.bytes += weighted(trial.sizes[id.namespace].get(key).as_u64(), weight);
+        let counters = meter.counters.total.bounded_cache(id.tier as usize, host);
+        counters.entries += weight;
+        counters.bytes += weighted(trial.sizes[id.namespace].get(key).as_u64(), weight);
     }
 }

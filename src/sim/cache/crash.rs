@@ -1,7 +1,7 @@
 //! Caches that go down: they abandon their fetches and restart empty.
 
 use edgelag_base::{Failure, LocationIx};
-use edgelag_model::cache::{Snapshot, Tier};
+use edgelag_model::cache::{ReadResponse, Tier};
 use edgelag_model::case::CacheGroup;
 
 use super::CacheHandler;
@@ -21,7 +21,7 @@ impl CacheHandler<'_, '_> {
                 && let Some(served) = served_location(spec, caches)
             {
                 self.tiers
-                    .empty(self.context.trial, tier, served, KeyOrder::Interleaved);
+                    .reset(self.context.trial, tier, served, KeyOrder::Interleaved);
             }
             if let Some(bounded) = &mut self.shared.bounded {
                 bounded.clear_at(self.tiers.index, tier, location);
@@ -68,16 +68,16 @@ impl CacheHandler<'_, '_> {
         match job {
             CacheJob::Hit(waiter, ..) => self.drop_waiter(waiter),
             // The fetch is already abandoned, so this only removes it.
-            CacheJob::Fill(fetch, snapshot) => self.complete_fetch(fetch, snapshot),
+            CacheJob::Fill(fetch, response) => self.complete_fetch(fetch, response),
         }
     }
 
     /// A client notices at once that its cache is gone. Another cache has to time out.
     fn drop_waiter(&mut self, waiter: Waiter) {
         match waiter {
-            Waiter::Fetch(front) => self.await_timeout(front),
+            Waiter::Fetch(downstream) => self.schedule_fetch_timeout(downstream),
             Waiter::Read(_) | Waiter::Probe(_) => {
-                let failure = Snapshot::failed(Failure::Unavailable, self.context.now());
+                let failure = ReadResponse::failed(Failure::Unavailable, self.context.now());
                 self.respond(waiter, failure, ResponseSource::Fetched);
             }
         }

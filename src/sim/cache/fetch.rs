@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use edgelag_base::{Failure, LocationIx};
-use edgelag_model::cache::{Demand, Input, Snapshot, Tier};
+use edgelag_model::cache::{CacheInput, LookupMode, ReadResponse, Tier};
 use edgelag_model::network::Leg;
 
 use super::{CacheHandler, Fetch, FetchCause, Lookup};
@@ -14,13 +14,13 @@ use crate::effect::{Effect, ReplicaRead};
 use crate::event::{CacheEvent, CacheId, FetchId, Requester, Waiter};
 use crate::message::Endpoints;
 use crate::priority;
-use crate::requests::{Request, SentValue, later_sub_cache};
+use crate::requests::{Request, SentValue, upstream_sub_cache};
 use crate::trace::Payload;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 impl CacheHandler<'_, '_> {
     /// Registers a fetch at its cache, without sending it.
-    pub(super) fn begin_fetch(
+    pub(super) fn start_fetch(
         &mut self,
         cache: CacheId,
         lookup: Lookup,
@@ -33,8 +33,8 @@ impl CacheHandler<'_, '_> {
             cause,
             joined: Vec::new(),
             queued: VecDeque::new(),
-            started: self.context.now(),
-            last_request: matches!(cause, FetchCause::Miss(_) | FetchCause::MinVersion(_))
+            started_at: self.context.now(),
+            last_request_at: matches!(cause, FetchCause::Miss(_) | FetchCause::MinVersion(_))
                 .then_some(self.context.now()),
             response: None,
             upstream_expiry: None,
@@ -43,7 +43,7 @@ impl CacheHandler<'_, '_> {
 
         if !lookup.is_probe {
             let joinable = is_joinable.then_some(id);
-            self.apply(cache, lookup.key, Input::FetchStarted { joinable });
+            self.apply(cache, lookup.key, CacheInput::FetchStarted { joinable });
         }
         id
     }
@@ -51,21 +51,27 @@ impl CacheHandler<'_, '_> {
     /// Sends a fetch to the next tier, or to the replicas if none is available.
     pub(super) fn send_fetch(&mut self, id: FetchId) {
         let cache = self.shared.fetches[id].cache;
-        match self.tiers.spec.tier_behind(cache.tier) {
+        match self.tiers.spec.upstream_tier(cache.tier) {
             None => self.send_to_replicas(id),
-            Some(Tier::Upper) => match self.context.upper_to_ask(cache.namespace, cache.location) {
+            Some(Tier::Upper) => match self
+                .context
+                .available_upper(cache.namespace, cache.location)
+            {
                 Some(upper) => self.send_to_upper_tier(id, upper),
                 None => self.send_to_replicas(id),
             },
-            Some(tier) => self.reach_tier(id, tier),
+            Some(tier) => self.arrive_at_tier(id, tier),
         }
     }
 
     /// During a known outage, a cache with an expired entry to serve doesn't wait for the timeout.
     fn send_to_replicas(&mut self, id: FetchId) {
         let read = self.replica_read(id);
-        if self.group.knows_outage(self.context, read.request) && self.has_fallback(id) {
-            self.complete_fetch(id, Snapshot::failed(Failure::TimedOut, self.context.now()));
+        if self.group.is_known_unavailable(self.context, read.request) && self.has_fallback(id) {
+            self.complete_fetch(
+                id,
+                ReadResponse::failed(Failure::TimedOut, self.context.now()),
+            );
         } else {
             self.effects.emit(Effect::ReadReplicas(read));
         }
@@ -91,48 +97,48 @@ impl CacheHandler<'_, '_> {
     fn has_fallback(&self, id: FetchId) -> bool {
         let fetch = &self.shared.fetches[id];
         self.fallback(fetch).is_some()
-            || matches!(fetch.initiator(), Some(Waiter::Fetch(front)) if self.has_fallback(front))
+            || matches!(fetch.initiator(), Some(Waiter::Fetch(downstream)) if self.has_fallback(downstream))
     }
 
     /// What the cache of a fetch serves if the fetch fails now.
-    pub(super) fn fallback(&self, fetch: &Fetch) -> Option<Snapshot> {
+    pub(super) fn fallback(&self, fetch: &Fetch) -> Option<ReadResponse> {
         let cache = self.tiers.get(fetch.cache);
         cache
-            .decide(fetch.lookup.key, Demand::Any, self.context.now())
+            .decide(fetch.lookup.key, LookupMode::Any, self.context.now())
             .on_error
     }
 
     fn send_to_upper_tier(&mut self, id: FetchId, upper: LocationIx) {
         let fetch = &self.shared.fetches[id];
-        let subject = fetch.subject();
-        let ends = Endpoints::new(fetch.cache.location, upper);
+        let tag = fetch.message_tag();
+        let endpoints = Endpoints::new(fetch.cache.location, upper);
 
-        let stream = Purpose::UpperUp.of(subject.rng_stream);
+        let stream = StreamLabel::UpperUp.stream(tag.rng_stream);
         let Ok(delay) = self
             .context
-            .message_delay(subject.namespace, Leg::Request, ends, stream)
+            .message_delay(tag.namespace, Leg::Request, endpoints, stream)
         else {
-            self.context.note_lost(subject, ends);
-            self.await_timeout(id);
+            self.context.record_lost(tag, endpoints);
+            self.schedule_fetch_timeout(id);
             return;
         };
 
         self.context
-            .note_sent(subject, ends, delay, Payload::ToUpper);
+            .record_sent(tag, endpoints, delay, Payload::ToUpper);
         self.deliver(
             delay,
-            priority::unless_probe(priority::READ_REQUEST, subject.is_probe),
+            priority::unless_probe(priority::READ_REQUEST, tag.is_probe),
             CacheEvent::AtUpperTier(id),
         );
     }
 
-    pub(super) fn reach_upper_tier(&mut self, id: FetchId) {
+    pub(super) fn arrive_at_upper_tier(&mut self, id: FetchId) {
         if let Some(faults) = &self.context.faults
             && faults.are_caches_down(self.upper_location(id))
         {
-            self.await_timeout(id);
+            self.schedule_fetch_timeout(id);
         } else {
-            self.reach_tier(id, Tier::Upper);
+            self.arrive_at_tier(id, Tier::Upper);
         }
     }
 
@@ -144,75 +150,82 @@ impl CacheHandler<'_, '_> {
         upper.host(self.tiers.spec)
     }
 
-    fn reach_tier(&mut self, id: FetchId, tier: Tier) {
-        let front = &self.shared.fetches[id];
+    fn arrive_at_tier(&mut self, id: FetchId, tier: Tier) {
+        let downstream = &self.shared.fetches[id];
         let cache = CacheId {
             tier,
-            sub_cache: later_sub_cache(self.tiers.spec, tier, front.lookup.rng_stream),
-            ..front.cache
+            sub_cache: upstream_sub_cache(self.tiers.spec, tier, downstream.lookup.rng_stream),
+            ..downstream.cache
         };
         self.look_up(cache, Waiter::Fetch(id));
     }
 
     /// Passes the result of a cache's own fetch on to a fetch that has waited for it.
-    pub(crate) fn relay(&mut self, cache: CacheId, front: FetchId, snapshot: Snapshot) {
-        self.announce_expiry(cache, front);
-        self.respond_to_fetch(front, snapshot);
+    pub(crate) fn relay(&mut self, cache: CacheId, downstream: FetchId, response: ReadResponse) {
+        self.propagate_expiry(cache, downstream);
+        self.respond_to_fetch(downstream, response);
     }
 
     /// Tells a fetch when the entry that serves it expires.
-    pub(super) fn announce_expiry(&mut self, cache: CacheId, front: FetchId) {
-        let front = &mut self.shared.fetches[front];
-        front.upstream_expiry = Some(self.tiers.get(cache).expiry(
-            front.lookup.key,
-            front.lookup.name,
+    pub(super) fn propagate_expiry(&mut self, cache: CacheId, downstream: FetchId) {
+        let downstream = &mut self.shared.fetches[downstream];
+        downstream.upstream_expiry = Some(self.tiers.get(cache).expiry(
+            downstream.lookup.key,
+            downstream.lookup.name,
             self.context.now(),
         ));
     }
 
     /// Sends a cache's response to the cache in front of it.
-    pub(super) fn respond_to_fetch(&mut self, id: FetchId, snapshot: Snapshot) {
+    pub(super) fn respond_to_fetch(&mut self, id: FetchId, response: ReadResponse) {
         let fetch = &self.shared.fetches[id];
-        if self.tiers.spec.tier_behind(fetch.cache.tier) != Some(Tier::Upper) {
-            self.complete_fetch(id, snapshot);
+        if self.tiers.spec.upstream_tier(fetch.cache.tier) != Some(Tier::Upper) {
+            self.complete_fetch(id, response);
             return;
         }
 
-        let subject = fetch.subject();
-        let ends = Endpoints::new(self.upper_location(id), fetch.cache.location);
+        let tag = fetch.message_tag();
+        let endpoints = Endpoints::new(self.upper_location(id), fetch.cache.location);
         let stream = self
             .context
             .trial
-            .response_purpose(Purpose::UpperDown, Leg::Response, ends.from, ends.to)
-            .of(subject.rng_stream);
+            .response_label(
+                StreamLabel::UpperDown,
+                Leg::Response,
+                endpoints.from,
+                endpoints.to,
+            )
+            .stream(tag.rng_stream);
 
-        let mut sent = self
-            .context
-            .message_delay(subject.namespace, Leg::Response, ends, stream);
-        if snapshot.failure.is_none() && !subject.is_probe {
-            let value = SentValue::new(subject.namespace, subject.key, snapshot.version);
-            sent = self.stations.add_transfer(self.context, ends, sent, value);
+        let mut delivery =
+            self.context
+                .message_delay(tag.namespace, Leg::Response, endpoints, stream);
+        if response.failure.is_none() && !tag.is_probe {
+            let value = SentValue::new(tag.namespace, tag.key, response.version);
+            delivery = self
+                .stations
+                .add_transfer(self.context, endpoints, delivery, value);
         }
-        let Ok(delay) = sent else {
-            self.context.note_lost(subject, ends);
-            self.await_timeout(id);
+        let Ok(delay) = delivery else {
+            self.context.record_lost(tag, endpoints);
+            self.schedule_fetch_timeout(id);
             return;
         };
 
-        self.shared.fetches[id].response = Some(snapshot);
+        self.shared.fetches[id].response = Some(response);
         self.context
-            .note_sent(subject, ends, delay, Payload::FromUpper(snapshot.version));
+            .record_sent(tag, endpoints, delay, Payload::FromUpper(response.version));
         self.deliver(
             delay,
-            priority::unless_probe(priority::READ_RESPONSE, subject.is_probe),
+            priority::unless_probe(priority::READ_RESPONSE, tag.is_probe),
             CacheEvent::FromUpperTier(id),
         );
     }
 
     /// Lets a fetch time out, because the next tier will not respond.
-    pub(super) fn await_timeout(&mut self, id: FetchId) {
+    pub(super) fn schedule_fetch_timeout(&mut self, id: FetchId) {
         let fetch = &self.shared.fetches[id];
-        let deadline = fetch.started + self.tiers.spec.timeout.unwrap_or_default();
+        let deadline = fetch.started_at + self.tiers.spec.timeout.unwrap_or_default();
         self.schedule(
             deadline,
             priority::unless_probe(priority::READ_RESPONSE, fetch.lookup.is_probe),
@@ -220,9 +233,9 @@ impl CacheHandler<'_, '_> {
         );
     }
 
-    pub(super) fn return_from_upper_tier(&mut self, id: FetchId) {
+    pub(super) fn receive_from_upper_tier(&mut self, id: FetchId) {
         let fetch = &self.shared.fetches[id];
-        let timed_out = Snapshot::failed(Failure::TimedOut, fetch.started);
-        self.receive(id, fetch.response.unwrap_or(timed_out));
+        let timeout = ReadResponse::failed(Failure::TimedOut, fetch.started_at);
+        self.receive(id, fetch.response.unwrap_or(timeout));
     }
 }

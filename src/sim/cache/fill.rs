@@ -4,7 +4,9 @@
 //! needs a fetch of its own, and the cache sends these one after another.
 
 use edgelag_base::{KeyId, Time};
-use edgelag_model::cache::{Action, Change, Demand, Fill, Input, Snapshot, Tier};
+use edgelag_model::cache::{
+    CacheAction, CacheChange, CacheInput, Fill, LookupMode, ReadResponse, Tier,
+};
 use edgelag_model::station::ServiceKind;
 
 use super::{CacheHandler, Fetch, FetchCause};
@@ -13,18 +15,19 @@ use crate::event::{CacheEvent, CacheId, FetchId, Waiter};
 use crate::oracle::ResponseSource;
 use crate::priority;
 use crate::server::task::{CacheJob, Task};
-use crate::trace::{RequestTrace, StepKind};
-use crate::trial::sample::Copies;
-use crate::trial::streams::Purpose;
+use crate::trace::{StepKind, TraceId};
+use crate::trial::sample::SampleWeightKey;
+use crate::trial::streams::StreamLabel;
 
 impl CacheHandler<'_, '_> {
     /// The result of a fetch reaches its cache. Storing it may take a server's time.
-    pub(crate) fn receive(&mut self, id: FetchId, snapshot: Snapshot) {
+    pub(crate) fn receive(&mut self, id: FetchId, response: ReadResponse) {
         let fetch = &self.shared.fetches[id];
         let cache = fetch.cache;
-        let is_stored = !fetch.is_abandoned && !fetch.lookup.is_probe && snapshot.failure.is_none();
-        if !is_stored || !self.needs_server(cache) {
-            self.complete_fetch(id, snapshot);
+        let should_store =
+            !fetch.is_abandoned && !fetch.lookup.is_probe && response.failure.is_none();
+        if !should_store || !self.needs_server(cache) {
+            self.complete_fetch(id, response);
             return;
         }
 
@@ -32,74 +35,74 @@ impl CacheHandler<'_, '_> {
         let label = ServiceKind::Fill as u16 + 10 * cache.tier as u16;
         let task = Task {
             work: ServiceKind::Fill,
-            rng_stream: Purpose::Service.nth(fetch.lookup.rng_stream, label),
+            rng_stream: StreamLabel::Service.nth(fetch.lookup.rng_stream, label),
             priority: priority::READ_RESPONSE,
-            copies: Copies {
+            weight_key: SampleWeightKey {
                 namespace: cache.namespace,
                 key: fetch.lookup.key,
                 thinning: 1,
             },
         };
-        self.submit(cache, task, snapshot, |snapshot| {
-            CacheJob::Fill(id, snapshot)
+        self.submit(cache, task, response, |response| {
+            CacheJob::Fill(id, response)
         });
     }
 
-    pub(super) fn complete_fetch(&mut self, id: FetchId, snapshot: Snapshot) {
+    pub(super) fn complete_fetch(&mut self, id: FetchId, response: ReadResponse) {
         let fetch = self.shared.fetches.remove(id);
         if fetch.is_abandoned {
             return;
         }
 
         let change = if fetch.lookup.is_probe {
-            Change::default()
+            CacheChange::default()
         } else {
-            self.fill(id, &fetch, snapshot)
+            self.fill(id, &fetch, response)
         };
-        if snapshot.failure.is_some() {
-            self.fail_fetch(&fetch, snapshot);
+        if response.failure.is_some() {
+            self.fail_fetch(&fetch, response);
         } else if change.is_private {
-            self.pass_to_first(fetch, snapshot);
+            self.respond_to_first(fetch, response);
         } else {
-            self.pass_to_all(&fetch, snapshot);
+            self.respond_to_all(&fetch, response);
         }
     }
 
     /// Hands the result of a fetch to its cache.
     #[inline]
-    fn fill(&mut self, id: FetchId, fetch: &Fetch, snapshot: Snapshot) -> Change {
+    fn fill(&mut self, id: FetchId, fetch: &Fetch, response: ReadResponse) -> CacheChange {
         let cache = fetch.cache;
         let key = fetch.lookup.key;
         let now = self.context.now();
 
         let fill = Fill {
             fetch: Some(id),
-            snapshot,
-            missing: fetch.lookup.name.filter(|name| {
-                snapshot.failure.is_none() && !self.group.sees(key, snapshot.version, name.version)
+            response,
+            missing_name: fetch.lookup.name.filter(|name| {
+                response.failure.is_none() && !self.group.sees(key, response.version, name.version)
             }),
-            is_awaited: fetch.waiters().any(|waiter| !self.is_probe(waiter)),
+            has_waiters: fetch.waiters().any(|waiter| !self.is_probe(waiter)),
             ttl: self
                 .tiers
-                .client_ttl(cache.tier, key, snapshot.version, fetch.lookup.ttl),
+                .client_ttl(cache.tier, key, response.version, fetch.lookup.ttl),
             upstream_expiry: fetch.upstream_expiry,
             warm_start: self.context.trial.warm_start(cache, key, now),
         };
-        let before = self.tiers.get(cache).decide(key, Demand::Any, now);
-        let change = self.apply(cache, key, Input::Fetched(fill));
+        let prior_decision = self.tiers.get(cache).decide(key, LookupMode::Any, now);
+        let change = self.apply(cache, key, CacheInput::Fetched(fill));
 
-        let delivered = match snapshot.failure {
-            None => Some(snapshot),
-            Some(_) => before.on_error,
+        let delivered = match response.failure {
+            None => Some(response),
+            Some(_) => prior_decision.on_error,
         };
         let until = if change.is_private && fetch.initiator().is_some() {
-            Some(fetch.started)
-        } else if before.action == Action::Join(id) {
+            Some(fetch.started_at)
+        } else if prior_decision.action == CacheAction::Join(id) {
             Some(now)
         } else {
-            fetch.last_request
+            fetch.last_request_at
         };
-        if let (Some(Snapshot { version, .. }), Some(until)) = (delivered, until) {
+        if let (Some(ReadResponse { version, .. }), Some(until)) = (delivered, until) {
             self.effects.emit(Effect::FetchDelivered(FetchDelivery {
                 cache,
                 key,
@@ -108,9 +111,9 @@ impl CacheHandler<'_, '_> {
             }));
         }
 
-        if snapshot.failure.is_none() {
+        if response.failure.is_none() {
             self.count_local_refresh(fetch);
-            self.note_stored(cache, key, snapshot, Some(fetch.subject().trace_id()));
+            self.trace_fill(cache, key, response, Some(fetch.message_tag().trace_id()));
         }
         change
     }
@@ -118,67 +121,68 @@ impl CacheHandler<'_, '_> {
     /// A miss at the current time whose result arrives at `arrives`, for a caller who knows that
     /// nothing else happens to the key in between. Moves the clock there.
     #[inline]
-    pub(crate) fn fetch_undisturbed(
+    pub(crate) fn fetch_uncontended(
         &mut self,
         cache: CacheId,
         key: KeyId,
-        snapshot: Snapshot,
-        arrives: Time,
+        response: ReadResponse,
+        arrives_at: Time,
     ) {
-        self.apply(cache, key, Input::Request);
-        self.apply(cache, key, Input::FetchStarted { joinable: None });
+        self.apply(cache, key, CacheInput::Request);
+        self.apply(cache, key, CacheInput::FetchStarted { joinable: None });
 
-        self.context.pending.advance(arrives);
+        self.context.pending.advance(arrives_at);
         let fill = Fill {
             fetch: None,
-            snapshot,
-            missing: None,
-            is_awaited: true,
+            response,
+            missing_name: None,
+            has_waiters: true,
             ttl: None,
             upstream_expiry: None,
-            warm_start: self.context.trial.warm_start(cache, key, arrives),
+            warm_start: self.context.trial.warm_start(cache, key, arrives_at),
         };
-        self.apply(cache, key, Input::Fetched(fill));
+        self.apply(cache, key, CacheInput::Fetched(fill));
     }
 
     /// Gives the waiting requests an expired entry if they can use it, and otherwise the failure.
     #[cold]
-    fn fail_fetch(&mut self, fetch: &Fetch, failure: Snapshot) {
-        let mut oldest = fetch.lookup.name.map(|name| name.version);
+    fn fail_fetch(&mut self, fetch: &Fetch, failure: ReadResponse) {
+        let mut min_version = fetch.lookup.name.map(|name| name.version);
         if let FetchCause::MinVersion(op) = fetch.cause {
-            oldest = oldest.max(self.operations.required_version(self.operations.get(op)));
+            min_version =
+                min_version.max(self.operations.required_version(self.operations.get(op)));
         }
         let fallback = self
             .fallback(fetch)
-            .filter(|expired| Some(expired.version) >= oldest);
-        let Some(expired) = fallback else {
-            self.pass_to_all(fetch, failure);
+            .filter(|entry| Some(entry.version) >= min_version);
+        let Some(stale_entry) = fallback else {
+            self.respond_to_all(fetch, failure);
             return;
         };
 
-        let subject = fetch.subject();
+        let tag = fetch.message_tag();
         self.context
-            .note_request(subject, || StepKind::StaleIfError {
-                trace_id: subject.trace_id(),
+            .record_request_step(tag, || StepKind::StaleIfError {
+                trace_id: tag.trace_id(),
                 tier: fetch.cache.tier,
             });
 
         let source = ResponseSource::StaleIfError;
-        let snapshot = self.response_from_entry(fetch.cache, subject.key, expired, source);
+        let response = self.response_from_entry(fetch.cache, tag.key, stale_entry, source);
         for waiter in fetch.waiters() {
-            self.pass_on(fetch.cache, waiter, snapshot, source);
+            self.respond_or_relay(fetch.cache, waiter, response, source);
         }
     }
 
-    fn pass_to_all(&mut self, fetch: &Fetch, snapshot: Snapshot) {
+    fn respond_to_all(&mut self, fetch: &Fetch, response: ReadResponse) {
         for waiter in fetch.waiters() {
-            self.pass_on(fetch.cache, waiter, snapshot, source_for(fetch, waiter));
+            self.respond_or_relay(fetch.cache, waiter, response, source_for(fetch, waiter));
         }
     }
 
     /// Passes a result that cannot be shared to the earliest request. The next one gets a new
     /// fetch.
-    fn pass_to_first(&mut self, mut fetch: Fetch, snapshot: Snapshot) {
+    fn respond_to_first(&mut self, mut fetch: Fetch, response: ReadResponse) {
         let mut queued = std::mem::take(&mut fetch.queued);
         queued.extend(&fetch.joined);
 
@@ -187,20 +191,20 @@ impl CacheHandler<'_, '_> {
             queued.remove(position)
         });
         if let Some(first) = first {
-            self.pass_on(fetch.cache, first, snapshot, source_for(&fetch, first));
+            self.respond_or_relay(fetch.cache, first, response, source_for(&fetch, first));
         }
 
         while let Some(waiter) = queued.pop_front() {
             // An upper cache counts each fetch at the location whose request causes it.
             let mut cache = fetch.cache;
-            if let Waiter::Fetch(front) = waiter {
-                cache.location = self.shared.fetches[front].cache.location;
+            if let Waiter::Fetch(downstream) = waiter {
+                cache.location = self.shared.fetches[downstream].cache.location;
             }
 
-            let lookup = self.lookup_of(waiter);
-            let next = self.begin_fetch(cache, lookup, FetchCause::Miss(waiter), true);
+            let lookup = self.lookup_for(waiter);
+            let next = self.start_fetch(cache, lookup, FetchCause::Miss(waiter), true);
             let priority = priority::unless_probe(priority::READ_REQUEST, lookup.is_probe);
-            self.schedule(self.context.now(), priority, CacheEvent::FetchBegins(next));
+            self.schedule(self.context.now(), priority, CacheEvent::FetchStarts(next));
 
             // A probe waits for its turn, but holds up nobody.
             if !lookup.is_probe {
@@ -211,17 +215,18 @@ impl CacheHandler<'_, '_> {
     }
 
     #[inline]
-    fn pass_on(
+    fn respond_or_relay(
         &mut self,
         cache: CacheId,
         waiter: Waiter,
-        snapshot: Snapshot,
+        response: ReadResponse,
         source: ResponseSource,
     ) {
-        if let Waiter::Fetch(front) = waiter {
-            self.effects.emit(Effect::Relay(cache, front, snapshot));
+        if let Waiter::Fetch(downstream) = waiter {
+            self.effects
+                .emit(Effect::Relay(cache, downstream, response));
         } else {
-            self.respond(waiter, snapshot, source);
+            self.respond(waiter, response, source);
         }
     }
 
@@ -232,38 +237,38 @@ impl CacheHandler<'_, '_> {
         let Fetch { cache, lookup, .. } = fetch;
         if cache.tier == Tier::Local && fetch.cause == FetchCause::Refresh && lookup.is_measured {
             let weight = self.context.weight_now(cache.namespace, lookup.key);
-            self.meter
-                .tally
-                .record(self.context.now(), |tally| tally.local_fetches += weight);
+            self.meter.counters.record(self.context.now(), |counters| {
+                counters.local_fetches += weight
+            });
         }
     }
 
     /// Traces a value that a fetch or a write has brought to a cache, which may not have stored it.
     #[inline]
-    pub(super) fn note_stored(
+    pub(super) fn trace_fill(
         &mut self,
         cache: CacheId,
         key: KeyId,
-        snapshot: Snapshot,
-        fetch: Option<RequestTrace>,
+        response: ReadResponse,
+        fetch: Option<TraceId>,
     ) {
         let now = self.context.now();
-        self.context.note(cache.namespace, key, || {
-            let stored = Snapshot {
+        self.context.record_step(cache.namespace, key, || {
+            let stored = ReadResponse {
                 kept_by: None,
-                ..snapshot
+                ..response
             };
-            let holder = self.tiers.get(cache);
-            let missing = holder.missing_names(key, now).map(|(_, entry)| entry);
+            let state = self.tiers.get(cache);
+            let missing = state.missing_names(key, now).map(|(_, entry)| entry);
             let entry = missing
-                .chain(holder.entry(key))
-                .find(|entry| entry.snapshot == stored);
+                .chain(state.entry(key))
+                .find(|entry| entry.response == stored);
             StepKind::Filled {
                 trace_id: fetch,
                 tier: cache.tier,
                 at: cache.host(self.tiers.spec),
-                sub: cache.sub_cache,
-                snapshot,
+                sub_cache: cache.sub_cache,
+                response,
                 expires: entry.map(|entry| entry.expires),
             }
         });

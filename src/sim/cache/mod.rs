@@ -18,7 +18,7 @@ mod write;
 use std::collections::VecDeque;
 
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RngStream, Time};
-use edgelag_model::cache::{Change, Demand, Input, Snapshot, VersionName};
+use edgelag_model::cache::{CacheChange, CacheInput, LookupMode, ReadResponse, VersionName};
 use edgelag_model::case::Case;
 
 use crate::context::Context;
@@ -27,7 +27,7 @@ use crate::event::{CacheEvent, CacheId, Event, FetchId, OpId, ProbeId, Waiter};
 use crate::event_queue::Priority;
 use crate::group::ReplicaGroup;
 use crate::id_slab::IdSlab;
-use crate::message::Subject;
+use crate::message::MessageTag;
 use crate::meter::Meter;
 use crate::operations::Operations;
 use crate::requests::Probe;
@@ -75,7 +75,7 @@ impl<'a> Caches<'a> {
     }
 
     #[inline]
-    pub(crate) fn namespace_of(&self, fetch: FetchId) -> NamespaceIx {
+    pub(crate) fn fetch_namespace(&self, fetch: FetchId) -> NamespaceIx {
         self.shared.fetches[fetch].cache.namespace
     }
 
@@ -99,12 +99,12 @@ pub(crate) struct CacheHandler<'w, 'a> {
 impl CacheHandler<'_, '_> {
     pub(crate) fn handle(&mut self, event: CacheEvent) {
         match event {
-            CacheEvent::FetchBegins(fetch) => self.send_fetch(fetch),
-            CacheEvent::AtUpperTier(fetch) => self.reach_upper_tier(fetch),
-            CacheEvent::FromUpperTier(fetch) => self.return_from_upper_tier(fetch),
+            CacheEvent::FetchStarts(fetch) => self.send_fetch(fetch),
+            CacheEvent::AtUpperTier(fetch) => self.arrive_at_upper_tier(fetch),
+            CacheEvent::FromUpperTier(fetch) => self.receive_from_upper_tier(fetch),
             CacheEvent::Timer(cache, key) => self.fire_timer(cache, key),
             CacheEvent::WriteThrough(index) => {
-                self.write_through(self.tiers.past_writes[index as usize]);
+                self.write_through(self.tiers.logged_writes[index as usize]);
             }
             CacheEvent::PurgeDue(purge) => self.send_waiting_purge(purge),
             CacheEvent::Purge(caches, key) => self.purge(caches, key),
@@ -115,26 +115,26 @@ impl CacheHandler<'_, '_> {
     #[inline]
     pub(crate) fn finish_job(&mut self, job: CacheJob) {
         match job {
-            CacheJob::Hit(waiter, snapshot, source) => self.respond(waiter, snapshot, source),
-            CacheJob::Fill(fetch, snapshot) => self.complete_fetch(fetch, snapshot),
+            CacheJob::Hit(waiter, response, source) => self.respond(waiter, response, source),
+            CacheJob::Fill(fetch, response) => self.complete_fetch(fetch, response),
         }
     }
 
     /// Changes a cache, and passes the change on to its capacity limit, its timer and observers.
     #[inline(always)]
-    fn apply(&mut self, cache: CacheId, key: KeyId, input: Input<FetchId>) -> Change {
+    fn apply(&mut self, cache: CacheId, key: KeyId, input: CacheInput<FetchId>) -> CacheChange {
         let change = self
             .tiers
             .get_mut(cache)
             .apply(key, input, self.context.now());
 
         // The end of a fetch changes decisions even if nothing is stored.
-        if change.entry.is_some() || matches!(input, Input::Fetched(_)) {
+        if change.entry.is_some() || matches!(input, CacheInput::Fetched(_)) {
             self.effects.emit(Effect::EntryChanged(cache, key));
         }
         if self.shared.bounded.is_some()
             && let Some(entry) = change.entry
-            && !matches!(input, Input::Evicted)
+            && !matches!(input, CacheInput::Evicted)
         {
             self.update_capacity(cache, key, entry);
         }
@@ -146,7 +146,7 @@ impl CacheHandler<'_, '_> {
 
     fn schedule(&mut self, at: Time, priority: Priority, event: CacheEvent) {
         self.context
-            .at(at, priority, Event::Cache(self.tiers.index, event));
+            .schedule_at(at, priority, Event::Cache(self.tiers.index, event));
     }
 
     /// Delivers a message after `delay`, or right away if it stays within one location.
@@ -163,7 +163,7 @@ impl CacheHandler<'_, '_> {
 struct Lookup {
     key: KeyId,
     rng_stream: RngStream,
-    demand: Demand,
+    mode: LookupMode,
     name: Option<VersionName>,
     is_measured: bool,
     is_probe: bool,
@@ -182,11 +182,11 @@ struct Fetch {
     joined: Vec<Waiter>,
     /// Requests that could not share the result of an earlier fetch, in order of arrival.
     queued: VecDeque<Waiter>,
-    started: Time,
+    started_at: Time,
     /// When the last request arrived that waits for it, not counting probes.
-    last_request: Option<Time>,
+    last_request_at: Option<Time>,
     /// The upper tier's response, while it is on its way.
-    response: Option<Snapshot>,
+    response: Option<ReadResponse>,
     /// The expiry of the entry that has served it.
     upstream_expiry: Option<Time>,
     /// Whether its cache went down, so that nobody wants the result.
@@ -224,8 +224,8 @@ impl Fetch {
             .chain(self.queued.iter().copied())
     }
 
-    fn subject(&self) -> Subject {
-        Subject {
+    fn message_tag(&self) -> MessageTag {
+        MessageTag {
             namespace: self.cache.namespace,
             key: self.lookup.key,
             rng_stream: self.lookup.rng_stream,

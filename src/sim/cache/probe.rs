@@ -1,6 +1,6 @@
 //! Where a [`Probe`] enters and leaves the path of reads.
 
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 
 use super::{CacheHandler, SharedCacheState};
 use crate::effect::{Effect, Effects, ReplicaRead};
@@ -18,7 +18,7 @@ impl CacheHandler<'_, '_> {
             rng_stream,
             ..
         } = probe;
-        if self.context.is_closed(namespace, location) {
+        if self.context.is_unavailable(namespace, location) {
             self.effects.emit(Effect::Probed(probe, None));
             return;
         }
@@ -49,14 +49,14 @@ impl CacheHandler<'_, '_> {
     pub(super) fn is_probe(&self, waiter: Waiter) -> bool {
         match waiter {
             Waiter::Read(_) => false,
-            Waiter::Fetch(front) => self.shared.fetches[front].lookup.is_probe,
+            Waiter::Fetch(downstream) => self.shared.fetches[downstream].lookup.is_probe,
             Waiter::Probe(_) => true,
         }
     }
 }
 
 impl SharedCacheState {
-    pub(crate) fn end_probe(&mut self, id: ProbeId, result: Snapshot, effects: &mut Effects) {
+    pub(crate) fn end_probe(&mut self, id: ProbeId, result: ReadResponse, effects: &mut Effects) {
         let version = result.failure.is_none().then_some(result.version);
         effects.emit(Effect::Probed(self.probes.remove(id), version));
     }

@@ -2,7 +2,7 @@
 
 use edgelag_base::dist::wait_for_batch;
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RngStream, Time};
-use edgelag_model::cache::{EntryChange, Input, PurgeSpec, Tier};
+use edgelag_model::cache::{CacheInput, EntryChange, PurgeSpec, Tier};
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::network::Leg;
 
@@ -10,14 +10,14 @@ use super::CacheHandler;
 use super::tiers::served_location;
 use crate::context::Context;
 use crate::event::{CacheEvent, WaitingPurgeId};
-use crate::faults::connections::patience;
+use crate::faults::connections::retransmit_limit;
 use crate::faults::{Dropped, Transmission};
 use crate::group::ReplicaGroup;
 use crate::priority;
 use crate::requests::{CommittedWrite, WaitingPurge};
-use crate::trace::{Payload, RequestTrace, Step, StepKind};
-use crate::trial::streams::Purpose;
-use crate::trial::{Part, Trial};
+use crate::trace::{Payload, StepKind, TraceId, TraceStep};
+use crate::trial::streams::StreamLabel;
+use crate::trial::{OpScope, Trial};
 use crate::write_log::{LoggedEvent, ScheduledEvent};
 
 /// A purge message that is about to be sent.
@@ -30,9 +30,9 @@ struct PurgeMessage<'a> {
     rules: &'a PurgeSpec,
     write: CommittedWrite,
     /// When it is sent.
-    leaves: Time,
+    sent_at: Time,
     /// The parent of its random streams. All purges of a batch have the same.
-    draws: RngStream,
+    parent_stream: RngStream,
 }
 
 impl<'a> PurgeMessage<'a> {
@@ -51,13 +51,13 @@ impl<'a> PurgeMessage<'a> {
                 to,
                 rules,
                 write,
-                leaves: write.at,
-                draws: write.rng_stream,
+                sent_at: write.at,
+                parent_stream: write.rng_stream,
             };
             message.in_next_batch(trial, group.stream)
         });
-        let repeated = first.and_then(PurgeMessage::repetition);
-        first.into_iter().chain(repeated)
+        let repeat = first.and_then(PurgeMessage::repeat);
+        first.into_iter().chain(repeat)
     }
 
     /// Makes it a part of the next batch of its sender, if purges are collected.
@@ -66,17 +66,17 @@ impl<'a> PurgeMessage<'a> {
             return self;
         }
 
-        let timer = Purpose::PurgeBatch.of(namespace_stream);
-        self.leaves = self.leaves + wait_for_batch(self.rules.batch, self.leaves, timer);
-        self.draws = timer
-            .substream(self.leaves.label())
+        let timer = StreamLabel::PurgeBatch.stream(namespace_stream);
+        self.sent_at = self.sent_at + wait_for_batch(self.rules.batch, self.sent_at, timer);
+        self.parent_stream = timer
+            .substream(self.sent_at.label())
             .substream(trial.streams.location(self.write.coordinator));
         self
     }
 
-    fn repetition(mut self) -> Option<PurgeMessage<'a>> {
-        self.leaves = self.leaves + self.rules.repeat_after?;
-        self.draws = Purpose::RepeatedPurge.of(self.draws);
+    fn repeat(mut self) -> Option<PurgeMessage<'a>> {
+        self.sent_at = self.sent_at + self.rules.repeat_after?;
+        self.parent_stream = StreamLabel::RepeatedPurge.stream(self.parent_stream);
         Some(self)
     }
 
@@ -85,9 +85,9 @@ impl<'a> PurgeMessage<'a> {
     }
 
     /// The random stream of this message for a purpose.
-    fn rng_stream(&self, trial: &Trial, purpose: Purpose) -> RngStream {
-        purpose
-            .nth(self.draws, self.tier() as u16)
+    fn rng_stream(&self, trial: &Trial, label: StreamLabel) -> RngStream {
+        label
+            .nth(self.parent_stream, self.tier() as u16)
             .substream(trial.streams.location(self.to))
     }
 
@@ -95,29 +95,31 @@ impl<'a> PurgeMessage<'a> {
     fn is_lost(&self, trial: &Trial) -> bool {
         let CommittedWrite { key, at, .. } = self.write;
         if let Some(sample) = &trial.sample
-            && self.rules.is_lost_alone()
+            && self.rules.has_independent_loss()
             && let Some(is_lost) = sample.loses_purge(self.namespace, key, self.caches, at)
         {
             return is_lost;
         }
 
-        let draw = self.rng_stream(trial, Purpose::PurgeLoss);
+        let draw = self.rng_stream(trial, StreamLabel::PurgeLoss);
         self.rules.loss.occurs(draw.bits())
     }
 
     /// The network delay without faults.
-    fn transit(&self, trial: &Trial) -> Duration {
-        let rng_stream = self.rng_stream(trial, Purpose::PurgeTransit);
+    fn network_delay(&self, trial: &Trial) -> Duration {
+        let rng_stream = self.rng_stream(trial, StreamLabel::PurgeTransit);
         let hop = trial.hop(Leg::Request, self.write.coordinator, self.to, rng_stream);
         hop.unwrap_or_default()
     }
 
     /// The arrival time without faults, if the message is not lost.
-    fn arrives(&self, trial: &Trial) -> Time {
-        let arrives = self.leaves + self.transit(trial);
+    fn arrives_at(&self, trial: &Trial) -> Time {
+        let arrives_at = self.sent_at + self.network_delay(trial);
         match &self.rules.delay {
-            Some(delay) => arrives + delay.first_of(self.rng_stream(trial, Purpose::PurgeDelay)),
-            None => arrives,
+            Some(delay) => {
+                arrives_at + delay.sample_once(self.rng_stream(trial, StreamLabel::PurgeDelay))
+            }
+            None => arrives_at,
         }
     }
 
@@ -131,27 +133,27 @@ impl<'a> PurgeMessage<'a> {
             return Ok(Duration::ZERO);
         };
 
-        let rng_stream = self.rng_stream(trial, Purpose::Loss);
+        let rng_stream = self.rng_stream(trial, StreamLabel::Loss);
         faults.extra_delay(Transmission {
             from: self.write.coordinator,
             to: self.to,
-            at: self.leaves,
-            delay: self.transit(trial),
+            at: self.sent_at,
+            delay: self.network_delay(trial),
             rng_stream,
-            patience: patience(namespace),
+            retransmit_limit: retransmit_limit(namespace),
         })
     }
 
-    fn waiting(&self) -> WaitingPurge {
+    fn as_waiting(&self) -> WaitingPurge {
         WaitingPurge {
             caches: self.caches,
             write: self.write,
-            draws: self.draws,
+            rng_stream: self.parent_stream,
         }
     }
 
     /// The event of its arrival.
-    fn event(&self) -> CacheEvent {
+    fn arrival_event(&self) -> CacheEvent {
         CacheEvent::Purge(self.caches, self.write.key)
     }
 }
@@ -168,27 +170,28 @@ impl CacheHandler<'_, '_> {
             .context
             .trial
             .weight(self.tiers.index, write.key, write.at);
-        for position in 0..self.tiers.purged.len() {
-            let caches = self.tiers.purged[position];
+        for position in 0..self.tiers.purge_targets.len() {
+            let caches = self.tiers.purge_targets[position];
             for message in PurgeMessage::all(self.context.trial, self.group, caches, write) {
                 if is_measured && message.tier() == Tier::Edge {
                     self.meter
-                        .tally
-                        .record(write.at, |tally| tally.edge_purges += weight);
+                        .counters
+                        .record(write.at, |counters| counters.edge_purges += weight);
                 }
 
                 // Only faults and traces depend on the time at which a message is handled.
-                let is_timed = self.context.faults.is_some() || self.context.tracer.is_some();
-                if is_timed && message.leaves > write.at {
-                    let id = self.tiers.waiting_purges.insert(message.waiting());
-                    self.schedule(message.leaves, priority::PURGE, CacheEvent::PurgeDue(id));
+                let needs_send_event =
+                    self.context.faults.is_some() || self.context.tracer.is_some();
+                if needs_send_event && message.sent_at > write.at {
+                    let id = self.tiers.waiting_purges.insert(message.as_waiting());
+                    self.schedule(message.sent_at, priority::PURGE, CacheEvent::PurgeDue(id));
                 } else {
                     self.send_purge(&message);
                 }
             }
         }
 
-        if self.context.part == Part::Writes && !self.tiers.purged.is_empty() {
+        if self.context.scope == OpScope::Writes && !self.tiers.purge_targets.is_empty() {
             self.tiers.log.purges.push(write);
         }
     }
@@ -206,8 +209,8 @@ impl CacheHandler<'_, '_> {
             to,
             rules,
             write: waiting.write,
-            leaves: self.context.now(),
-            draws: waiting.draws,
+            sent_at: self.context.now(),
+            parent_stream: waiting.rng_stream,
         };
         self.send_purge(&message);
     }
@@ -219,58 +222,60 @@ impl CacheHandler<'_, '_> {
         let fault_delay = message.fault_delay(self.context, self.tiers.spec);
 
         if let Some(tracer) = &mut self.context.tracer
-            && tracer.watches(self.tiers.index, write.key)
+            && tracer.traces_key(self.tiers.index, write.key)
         {
             let what = StepKind::Sent {
-                trace_id: RequestTrace::new(write.rng_stream),
+                trace_id: TraceId::new(write.rng_stream),
                 from: write.coordinator,
                 to: message.to,
-                arrives: fault_delay.ok().map(|delay| message.arrives(trial) + delay),
+                arrives: fault_delay
+                    .ok()
+                    .map(|delay| message.arrives_at(trial) + delay),
                 payload: Payload::Purge(message.tier()),
             };
-            tracer.note(Step {
-                at: message.leaves,
-                what,
+            tracer.record(TraceStep {
+                at: message.sent_at,
+                kind: what,
             });
         }
 
         let Ok(fault_delay) = fault_delay else { return };
         self.context.events += 1;
         // Otherwise, `schedule_past_purges` delivers it when the reads are simulated.
-        if self.context.part == Part::Everything {
-            let at = message.arrives(trial) + fault_delay;
-            self.schedule(at, priority::PURGE, message.event());
+        if self.context.scope == OpScope::Everything {
+            let at = message.arrives_at(trial) + fault_delay;
+            self.schedule(at, priority::PURGE, message.arrival_event());
         }
     }
 
     /// Adds to `scheduled` the purges that recorded writes send to the caches of a group of
     /// locations.
-    pub(crate) fn schedule_past_purges(
+    pub(crate) fn schedule_logged_purges(
         &self,
         writes: &[CommittedWrite],
-        group: &[LocationIx],
-        scheduled: &mut Vec<ScheduledEvent>,
+        locations: &[LocationIx],
+        events: &mut Vec<ScheduledEvent>,
     ) {
         let trial = self.context.trial;
-        let mut purged = self.tiers.purged.clone();
-        purged.retain(|caches| {
-            group
+        let mut targets = self.tiers.purge_targets.clone();
+        targets.retain(|caches| {
+            locations
                 .iter()
                 .any(|&location| caches.serves(self.tiers.spec, location))
         });
 
         for &write in writes {
-            for &caches in &purged {
+            for &caches in &targets {
                 for message in PurgeMessage::all(trial, self.group, caches, write) {
                     if message.is_lost(trial) {
                         continue;
                     }
-                    scheduled.push(ScheduledEvent {
+                    events.push(ScheduledEvent {
                         namespace: self.tiers.index,
                         key: write.key,
-                        at: message.arrives(trial),
+                        at: message.arrives_at(trial),
                         priority: priority::PURGE,
-                        event: LoggedEvent::Cache(message.event()),
+                        event: LoggedEvent::Cache(message.arrival_event()),
                     });
                 }
             }
@@ -278,22 +283,22 @@ impl CacheHandler<'_, '_> {
     }
 
     /// The purge for a write of `written` reaches a group of caches.
-    pub(super) fn purge(&mut self, caches: CacheGroup, written: KeyId) {
+    pub(super) fn purge(&mut self, caches: CacheGroup, written_key: KeyId) {
         let spec = self.tiers.spec;
-        let Some(served) = served_location(spec, caches) else {
+        let Some(location) = served_location(spec, caches) else {
             return;
         };
 
         let mut keys = Vec::new();
-        for cache in self.tiers.serving(caches.tier(), served) {
+        for cache in self.tiers.serving(caches.tier(), location) {
             self.tiers
                 .get(cache)
-                .find_purged(written, spec.catalog.count(), &mut keys);
+                .find_purged(written_key, spec.catalog.count(), &mut keys);
 
             for key in keys.drain(..) {
-                if self.apply(cache, key, Input::Purged).entry == Some(EntryChange::Removed) {
+                if self.apply(cache, key, CacheInput::Purged).entry == Some(EntryChange::Removed) {
                     self.context
-                        .note(cache.namespace, key, || StepKind::Dropped {
+                        .record_step(cache.namespace, key, || StepKind::Purged {
                             tier: cache.tier,
                             at: cache.host(spec),
                         });

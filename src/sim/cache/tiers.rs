@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{Duration, GarbageCollection, KeyId, LocationIx, NamespaceIx, Version};
-use edgelag_model::cache::{Cache, Rules, Setup, Tier};
+use edgelag_model::cache::{Cache, CacheSetup, Tier, TierRules};
 use edgelag_model::case::{CacheGroup, Case, Namespace};
 use edgelag_model::conflicts::ConflictsSpec;
 
@@ -13,7 +13,7 @@ use crate::event::{CacheId, FetchId, WaitingPurgeId};
 use crate::id_slab::IdSlab;
 use crate::requests::{WaitingPurge, WriteThrough};
 use crate::trial::Trial;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 use crate::write_log::CacheLog;
 
 /// The cache state of one namespace.
@@ -25,22 +25,22 @@ pub(crate) struct Tiers<'a> {
     /// For each location, its position among those that are simulated now.
     slots: Vec<Option<u16>>,
     /// The cache TTLs that writes have set for their versions.
-    written_ttls: FxHashMap<(KeyId, Version), Duration>,
+    write_ttls: FxHashMap<(KeyId, Version), Duration>,
     /// Whether there is one tier, behind which reads are never stale.
-    pub(super) only_cache_is_to_blame: bool,
+    pub(super) has_single_staleness_source: bool,
     /// All caches that writes purge, even if their location is not simulated now.
-    pub(super) purged: Vec<CacheGroup>,
+    pub(super) purge_targets: Vec<CacheGroup>,
     pub(super) waiting_purges: IdSlab<WaitingPurgeId, WaitingPurge>,
     /// Filled while only writes are simulated.
     pub(crate) log: CacheLog,
     /// The logged write-throughs, while only reads are simulated.
-    pub(super) past_writes: &'a [WriteThrough],
+    pub(super) logged_writes: &'a [WriteThrough],
 }
 
 /// The caches of one tier; none if the namespace lacks the tier.
 #[derive(Default)]
 struct TierCaches {
-    rules: Option<Arc<Rules>>,
+    rules: Option<Arc<TierRules>>,
     per_location: u16,
     /// The sub-caches of a location are adjacent.
     caches: Vec<Cache<FetchId>>,
@@ -61,7 +61,7 @@ impl<'a> Tiers<'a> {
         for tier in Tier::ALL {
             if let Some(options) = spec.tier(tier) {
                 by_tier[tier as usize] = TierCaches {
-                    rules: Some(Arc::new(Rules::new(options))),
+                    rules: Some(Arc::new(TierRules::new(options))),
                     per_location: options.sub_caches,
                     caches: Vec::new(),
                 };
@@ -73,12 +73,12 @@ impl<'a> Tiers<'a> {
             spec,
             by_tier,
             slots: vec![None; case.locations.len()],
-            written_ttls: FxHashMap::default(),
-            only_cache_is_to_blame: spec.tiers().count() == 1 && has_fresh_replicas(spec),
-            purged: case.purged_caches(index),
+            write_ttls: FxHashMap::default(),
+            has_single_staleness_source: spec.tiers().count() == 1 && has_fresh_replicas(spec),
+            purge_targets: case.purged_caches(index),
             waiting_purges: IdSlab::default(),
             log: CacheLog::default(),
-            past_writes: &[],
+            logged_writes: &[],
         }
     }
 
@@ -91,13 +91,13 @@ impl<'a> Tiers<'a> {
 
         for tier in Tier::ALL {
             for &location in locations {
-                self.empty(trial, tier, location, order);
+                self.reset(trial, tier, location, order);
             }
         }
     }
 
     /// Empties the caches of a tier that serve a location, and creates them if necessary.
-    pub(super) fn empty(
+    pub(super) fn reset(
         &mut self,
         trial: &Trial,
         tier: Tier,
@@ -109,9 +109,9 @@ impl<'a> Tiers<'a> {
         };
 
         for id in self.serving(tier, location) {
-            let setup = Setup {
-                ttl_stream: trial.cache_stream(id, Purpose::Ttl),
-                timer_stream: trial.cache_stream(id, Purpose::Poll),
+            let setup = CacheSetup {
+                ttl_stream: trial.cache_stream(id, StreamLabel::Ttl),
+                timer_stream: trial.cache_stream(id, StreamLabel::Poll),
                 garbage_collection: if is_bounded(trial.case, id) {
                     GarbageCollection::Never
                 } else {
@@ -136,7 +136,7 @@ impl<'a> Tiers<'a> {
 
     /// `None` if the namespace lacks the tier.
     #[inline]
-    pub(super) fn rules(&self, tier: Tier) -> Option<&Rules> {
+    pub(super) fn rules(&self, tier: Tier) -> Option<&TierRules> {
         self.by_tier[tier as usize].rules.as_deref()
     }
 
@@ -195,7 +195,7 @@ impl<'a> Tiers<'a> {
 
     /// Records the cache TTL that a write sets for its version.
     pub(crate) fn set_ttl(&mut self, key: KeyId, version: Version, ttl: Duration) {
-        self.written_ttls.insert((key, version), ttl);
+        self.write_ttls.insert((key, version), ttl);
     }
 
     /// The TTL that clients have set for a value: the `requested` one of a read, which only the
@@ -206,13 +206,13 @@ impl<'a> Tiers<'a> {
         tier: Tier,
         key: KeyId,
         version: Version,
-        requested: Option<Duration>,
+        read_ttl: Option<Duration>,
     ) -> Option<Duration> {
-        let written = || self.written_ttls.get(&(key, version)).copied();
+        let write_ttl = || self.write_ttls.get(&(key, version)).copied();
         match tier {
             Tier::Local => None,
-            Tier::Edge => requested.or_else(written),
-            Tier::Upper => written(),
+            Tier::Edge => read_ttl.or_else(write_ttl),
+            Tier::Upper => write_ttl(),
         }
     }
 }

@@ -4,20 +4,20 @@
 //! stale, so that the last writes become visible like all others.
 
 use edgelag_base::{KeyId, Time};
-use edgelag_model::cache::{Demand, Input};
+use edgelag_model::cache::{CacheInput, LookupMode};
 
 use super::{CacheHandler, FetchCause, Lookup};
 use crate::budget::RepeatingTimer;
 use crate::event::{CacheEvent, CacheId};
 use crate::priority;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 impl CacheHandler<'_, '_> {
     pub(super) fn schedule_timer(&mut self, cache: CacheId, key: KeyId, due: Time) {
         // A lost write never arrives, so there must be an end.
         let case = self.context.trial.case;
         if due < case.duration + case.simulated_span() {
-            self.schedule(due, priority::READ_BEGINS, CacheEvent::Timer(cache, key));
+            self.schedule(due, priority::READ_STARTS, CacheEvent::Timer(cache, key));
         }
     }
 
@@ -26,10 +26,10 @@ impl CacheHandler<'_, '_> {
         let trial = self.context.trial;
 
         let keep_running =
-            now < trial.case.traffic_times(cache.namespace).end || self.holds_stale(cache, key);
-        let change = self.apply(cache, key, Input::Timer { keep_running });
+            now < trial.case.traffic_times(cache.namespace).end || self.has_stale_entry(cache, key);
+        let change = self.apply(cache, key, CacheInput::Timer { keep_running });
         if change.timer.is_some() {
-            let timer = RepeatingTimer::refresh_of(cache.tier);
+            let timer = RepeatingTimer::refresh_for(cache.tier);
             self.context.budget.count_timer(cache.namespace, timer);
         }
         let Some(demand) = change.refresh else {
@@ -39,33 +39,40 @@ impl CacheHandler<'_, '_> {
         let is_measured = trial.case.measures(now);
         if is_measured {
             let weight = u128::from(trial.weight(cache.namespace, key, now));
-            self.meter.tally.record(now, |tally| tally.polls += weight);
+            self.meter
+                .counters
+                .record(now, |counters| counters.polls += weight);
         }
 
         let poll_stream = trial
-            .cache_stream(cache, Purpose::Poll)
+            .cache_stream(cache, StreamLabel::Poll)
             .substream(u64::from(key.0))
             .substream(now.label());
         let lookup = Lookup {
             key,
-            rng_stream: Purpose::Refresh.of(poll_stream),
-            demand,
+            rng_stream: StreamLabel::Refresh.stream(poll_stream),
+            mode: demand,
             is_measured,
             name: None,
             is_probe: false,
             ttl: None,
         };
-        let fetch = self.begin_fetch(cache, lookup, FetchCause::Timer, true);
+        let fetch = self.start_fetch(cache, lookup, FetchCause::Timer, true);
         self.send_fetch(fetch);
     }
 
-    fn holds_stale(&mut self, cache: CacheId, key: KeyId) -> bool {
+    fn has_stale_entry(&mut self, cache: CacheId, key: KeyId) -> bool {
         let now = self.context.now();
-        let Some(held) = self.tiers.get(cache).decide(key, Demand::Any, now).usable() else {
+        let Some(entry) = self
+            .tiers
+            .get(cache)
+            .decide(key, LookupMode::Any, now)
+            .servable_response()
+        else {
             return false;
         };
         self.meter
-            .verdict(self.group, key, held.version, now, now)
+            .check_read(self.group, key, entry.version, now, now)
             .is_stale()
     }
 }

@@ -2,7 +2,7 @@
 //! can store the value.
 
 use edgelag_base::RngStream;
-use edgelag_model::cache::{EntryChange, Input, Snapshot, Tier};
+use edgelag_model::cache::{CacheInput, EntryChange, ReadResponse, Tier};
 
 use super::CacheHandler;
 use super::tiers::Tiers;
@@ -10,31 +10,42 @@ use crate::effect::Effect;
 use crate::event::{CacheEvent, CacheId, OpId};
 use crate::oracle::ResponseSource;
 use crate::priority;
-use crate::requests::{Operation, WriteThrough, later_sub_cache};
-use crate::trial::Part;
-use crate::trial::streams::Purpose;
+use crate::requests::{Operation, WriteThrough, upstream_sub_cache};
+use crate::trial::OpScope;
+use crate::trial::streams::StreamLabel;
 use crate::write_log::{LoggedEvent, ScheduledEvent};
 
 impl CacheHandler<'_, '_> {
     /// The result of a write returns to its location.
-    pub(crate) fn acknowledge(&mut self, op: OpId, snapshot: Snapshot) {
-        if snapshot.failure.is_none() {
+    pub(crate) fn acknowledge(&mut self, op: OpId, response: ReadResponse) {
+        if response.failure.is_none() {
             let write = self.operations.get(op);
-            let draw = Purpose::WriteThrough.of(write.rng_stream);
-            self.pass_tier(write, Tier::Edge, draw, snapshot);
-            self.pass_tier(write, Tier::Local, Purpose::WriteThrough.of(draw), snapshot);
+            let rng_stream = StreamLabel::WriteThrough.stream(write.rng_stream);
+            self.maybe_write_through(write, Tier::Edge, rng_stream, response);
+            self.maybe_write_through(
+                write,
+                Tier::Local,
+                StreamLabel::WriteThrough.stream(rng_stream),
+                response,
+            );
         }
         self.effects
-            .emit(Effect::Respond(op, snapshot, ResponseSource::Fetched));
+            .emit(Effect::Respond(op, response, ResponseSource::Fetched));
     }
 
     /// `draw` decides whether the writer's cache of this tier stores the value.
     #[inline]
-    fn pass_tier(&mut self, write: &Operation, tier: Tier, draw: RngStream, snapshot: Snapshot) {
+    fn maybe_write_through(
+        &mut self,
+        write: &Operation,
+        tier: Tier,
+        rng_stream: RngStream,
+        response: ReadResponse,
+    ) {
         if !self
             .tiers
             .rules(tier)
-            .is_some_and(|rules| rules.writes_through(draw))
+            .is_some_and(|rules| rules.writes_through(rng_stream))
         {
             return;
         }
@@ -43,7 +54,7 @@ impl CacheHandler<'_, '_> {
         let sub_cache = if tier == spec.first_tier() {
             write.sub_cache
         } else {
-            later_sub_cache(spec, tier, write.rng_stream)
+            upstream_sub_cache(spec, tier, write.rng_stream)
         };
         let write = WriteThrough {
             at: self.context.now(),
@@ -54,12 +65,12 @@ impl CacheHandler<'_, '_> {
                 sub_cache,
             },
             key: write.key,
-            snapshot,
+            read_response: response,
         };
 
-        match self.context.part {
-            Part::Writes => self.tiers.log.write_throughs.push(write),
-            Part::Everything | Part::Reads => self.write_through(write),
+        match self.context.scope {
+            OpScope::Writes => self.tiers.log.write_throughs.push(write),
+            OpScope::Everything | OpScope::Reads => self.write_through(write),
         }
     }
 
@@ -67,29 +78,29 @@ impl CacheHandler<'_, '_> {
         let WriteThrough {
             cache,
             key,
-            snapshot,
+            read_response: response,
             ..
         } = write;
         let ttl = self
             .tiers
-            .client_ttl(cache.tier, key, snapshot.version, None);
+            .client_ttl(cache.tier, key, response.version, None);
 
-        let change = self.apply(cache, key, Input::Written { snapshot, ttl });
+        let change = self.apply(cache, key, CacheInput::Written { response, ttl });
         if change.entry == Some(EntryChange::Replaced) {
             self.record_use(cache, key);
         }
-        self.note_stored(cache, key, snapshot, None);
+        self.trace_fill(cache, key, response, None);
     }
 }
 
 impl<'a> Tiers<'a> {
     /// Adds an event for each logged write-through at the simulated locations.
-    pub(crate) fn schedule_past_writes(
+    pub(crate) fn schedule_logged_writes(
         &mut self,
         writes: &'a [WriteThrough],
         events: &mut Vec<ScheduledEvent>,
     ) {
-        self.past_writes = writes;
+        self.logged_writes = writes;
         for (index, write) in (0..).zip(writes) {
             if self.simulates(write.cache.location) {
                 events.push(ScheduledEvent {

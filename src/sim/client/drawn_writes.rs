@@ -6,10 +6,10 @@
 //! enters the next window as it would after all.
 
 use edgelag_base::dist::standard_exponential;
-use edgelag_model::case::Sample;
+use edgelag_model::case::SamplingPlan;
 
 use super::ClientHandler;
-use crate::client::selection::Selection;
+use crate::client::selection::OpFilter;
 use crate::event::ClientEvent;
 use crate::priority;
 use crate::trial::Trial;
@@ -19,30 +19,33 @@ use crate::trial::writers::Writers;
 
 impl ClientHandler<'_, '_> {
     /// Schedules the selected writes of all populations.
-    pub(super) fn schedule_drawn_writes(&mut self, selection: Selection) {
+    pub(super) fn schedule_drawn_writes(&mut self, filter: OpFilter) {
         let trial = self.context.trial;
         let Some(sample) = &trial.sample else {
             return;
         };
 
         let all_writers = Writers::poisson(trial.case, &trial.keys);
-        let last = all_writers
+        let gap_writes = all_writers
             .iter()
             .flat_map(|writers| last_writes(trial, sample, writers));
-        for next in last.chain(sample.drawn_writes().copied()) {
+        for next in gap_writes.chain(sample.drawn_writes().copied()) {
             let Arrival { at, kind, key, .. } = next.arrival;
-            let namespace = trial.case.populations[next.population].namespace;
-            if selection.includes(namespace, kind, key) {
+            let namespace = trial.case.client_groups[next.client_group].namespace;
+            if filter.includes(namespace, kind, key) {
                 let index = self.clients.drawn_writes.len() as u32;
                 self.clients.drawn_writes.push(next);
-                self.context
-                    .at(at, priority::WRITE_BEGINS, ClientEvent::DrawnWrite(index));
+                self.context.schedule_at(
+                    at,
+                    priority::WRITE_STARTS,
+                    ClientEvent::DrawnWrite(index),
+                );
             }
         }
     }
 
-    pub(super) fn begin_drawn_write(&mut self, index: u32) {
-        self.enter(self.clients.drawn_writes[index as usize], None);
+    pub(super) fn start_drawn_write(&mut self, index: u32) {
+        self.submit(self.clients.drawn_writes[index as usize], None);
     }
 }
 
@@ -50,25 +53,28 @@ impl ClientHandler<'_, '_> {
 fn last_writes(trial: &Trial, sample: &DrawnSample, writers: &Writers) -> Vec<NextArrival> {
     let clients = writers.clients;
     let gaps = sample.gaps(&trial.case.traffic_times(clients.namespace));
-    let gaps: Vec<_> = gaps.into_iter().map(|it| writers.expected_in(it)).collect();
-    let of_population = trial.rng_stream.named("last writes").named(&clients.name);
+    let gaps: Vec<_> = gaps
+        .into_iter()
+        .map(|gap| writers.expected_in(gap))
+        .collect();
+    let group_stream = trial.rng_stream.named("last writes").named(&clients.name);
 
     let mut writes = Vec::new();
     for key in sample.keys(clients.namespace) {
-        let share = writers.share_of(key);
-        let of_key = of_population.substream(u64::from(key.0));
-        let mut rng = of_key.rng();
+        let key_fraction = writers.key_write_fraction(key);
+        let key_stream = group_stream.substream(u64::from(key.0));
+        let mut rng = key_stream.rng();
 
         for gap in &gaps {
             // Seen backwards from the end of the gap, writes are a Poisson process, too.
             let mut later_arrivals = 0.0;
-            for nth in 0..Sample::WRITES_OF_A_GAP {
-                later_arrivals += standard_exponential(&mut rng) / share;
+            for nth in 0..SamplingPlan::MAX_WRITES_PER_GAP {
+                later_arrivals += standard_exponential(&mut rng) / key_fraction;
                 let Some(at) = gap.time_before(later_arrivals) else {
                     break;
                 };
 
-                let rng_stream = of_key.substream(gap.end.label()).substream(nth);
+                let rng_stream = key_stream.substream(gap.end.label()).substream(nth);
                 writes.push(writers.draw(key, at, rng_stream, &mut rng));
             }
         }

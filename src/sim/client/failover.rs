@@ -1,7 +1,7 @@
 //! Failover of clients: if their location is down, another location can serve their operations.
 
 use edgelag_base::{Duration, Failure, LocationIx, Time};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::network::Leg;
 
 use super::ClientHandler;
@@ -9,11 +9,11 @@ use crate::client::Clients;
 use crate::context::Context;
 use crate::event::{ClientEvent, OpId};
 use crate::faults::Dropped;
-use crate::message::{Endpoints, Subject};
+use crate::message::{Endpoints, MessageTag};
 use crate::oracle::ResponseSource;
 use crate::requests::Operation;
-use crate::trace::{RequestTrace, StepKind};
-use crate::trial::streams::Purpose;
+use crate::trace::{StepKind, TraceId};
+use crate::trial::streams::StreamLabel;
 
 impl ClientHandler<'_, '_> {
     /// An operation reaches a location that is down. It goes to another location if its client can
@@ -24,10 +24,10 @@ impl ClientHandler<'_, '_> {
         if !self.clients.is_redirected(&operation)
             && let Some(failover) = Failover::new(self.context, &operation)
         {
-            let operation = self.clients.take(op);
+            let operation = self.clients.remove_op(op);
             self.clients.fail_over(self.context, operation, failover);
         } else {
-            let failure = Snapshot::failed(Failure::Unavailable, self.context.now());
+            let failure = ReadResponse::failed(Failure::Unavailable, self.context.now());
             self.respond(op, failure, ResponseSource::Fetched);
         }
     }
@@ -36,23 +36,28 @@ impl ClientHandler<'_, '_> {
 impl Clients {
     fn is_redirected(&self, operation: &Operation) -> bool {
         self.requests
-            .of(operation)
+            .for_operation(operation)
             .is_some_and(|record| record.rpc(operation.rng_stream).redirected_from.is_some())
     }
 
     /// Sends an operation on from its location, which is down.
     fn fail_over(&mut self, context: &mut Context, mut operation: Operation, failover: Failover) {
         let home = operation.location;
-        let ends = Endpoints::new(home, failover.to);
-        let Ok(delay) = send_between(context, &operation, Leg::Request, ends, Purpose::Elsewhere)
-        else {
-            self.lose_response(context, operation);
+        let endpoints = Endpoints::new(home, failover.to);
+        let Ok(delay) = send_between(
+            context,
+            &operation,
+            Leg::Request,
+            endpoints,
+            StreamLabel::ToFailover,
+        ) else {
+            self.time_out_dropped_rpc(context, operation);
             return;
         };
 
-        context.note(operation.namespace, operation.key, || {
+        context.record_step(operation.namespace, operation.key, || {
             StepKind::Redirected {
-                trace_id: RequestTrace::new(operation.rng_stream),
+                trace_id: TraceId::new(operation.rng_stream),
                 from: home,
                 to: failover.to,
                 fault: failover.fault,
@@ -65,8 +70,8 @@ impl Clients {
             .rpc_mut(operation.rng_stream)
             .redirected_from = Some(home);
         operation.location = failover.to;
-        let op = self.keep(operation);
-        context.after(delay, operation.priority(), ClientEvent::AtLocation(op));
+        let op = self.insert_op(operation);
+        context.schedule_after(delay, operation.priority(), ClientEvent::AtLocation(op));
     }
 
     /// The location to which an operation was redirected; `None` if it was not. It is computed
@@ -96,26 +101,26 @@ impl Clients {
             return Ok(Duration::ZERO);
         };
         let served_at = operation.location;
-        let slowness = faults.added_delay(served_at);
+        let slowdown = faults.added_delay(served_at);
 
         let Some(id) = operation.request_id else {
-            return Ok(slowness);
+            return Ok(slowdown);
         };
         let rpc = self.requests[id].rpc_mut(operation.rng_stream);
         let Some(home) = rpc.redirected_from.take() else {
-            return Ok(slowness);
+            return Ok(slowdown);
         };
 
         operation.location = home;
-        let ends = Endpoints::new(served_at, home);
-        let way_back = send_between(
+        let endpoints = Endpoints::new(served_at, home);
+        let return_delay = send_between(
             context,
             operation,
             Leg::Response,
-            ends,
-            Purpose::ElsewhereBack,
+            endpoints,
+            StreamLabel::FromFailover,
         )?;
-        Ok(slowness + way_back)
+        Ok(slowdown + return_delay)
     }
 }
 
@@ -157,7 +162,7 @@ fn nearest_available(context: &Context, operation: &Operation) -> Option<Locatio
 
     case.entry_locations(operation.namespace)
         .filter(|&other| faults.can_fail_over_to(home, other, has_edge))
-        .min_by_key(|&other| case.nearness(home, other))
+        .min_by_key(|&other| case.distance_key(home, other))
 }
 
 /// The delay of a message between the location that is down and its substitute. A loss is traced.
@@ -165,19 +170,19 @@ fn send_between(
     context: &mut Context,
     operation: &Operation,
     leg: Leg,
-    ends: Endpoints,
-    purpose: Purpose,
+    endpoints: Endpoints,
+    label: StreamLabel,
 ) -> Result<Duration, Dropped> {
-    let stream = purpose.of(operation.rng_stream);
-    let delay = context.client_message_delay(operation.namespace, leg, ends, stream);
+    let stream = label.stream(operation.rng_stream);
+    let delay = context.client_message_delay(operation.namespace, leg, endpoints, stream);
     if delay.is_err() {
-        let subject = Subject {
+        let tag = MessageTag {
             namespace: operation.namespace,
             key: operation.key,
             rng_stream: operation.rng_stream,
             is_probe: false,
         };
-        context.note_lost(subject, ends);
+        context.record_lost(tag, endpoints);
     }
     Ok(delay?.unwrap_or_default())
 }

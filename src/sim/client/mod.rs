@@ -42,7 +42,7 @@ use crate::session::history::Record;
 use crate::session::recorder::Recorder;
 use crate::trial::Trial;
 use crate::trial::arrival::NextArrival;
-use selection::Selection;
+use selection::OpFilter;
 
 /// All clients of a trial.
 pub(crate) struct Clients {
@@ -93,7 +93,7 @@ impl Clients {
     }
 
     #[inline]
-    pub(crate) fn namespace_of(&self, op: OpId) -> NamespaceIx {
+    pub(crate) fn namespace_for(&self, op: OpId) -> NamespaceIx {
         self.ops[op].namespace
     }
 
@@ -107,13 +107,13 @@ impl Clients {
 
     /// Stores an operation until an event needs it.
     #[inline]
-    fn keep(&mut self, operation: Operation) -> OpId {
+    fn insert_op(&mut self, operation: Operation) -> OpId {
         self.ops.insert(operation)
     }
 
     /// Removes a stored operation.
     #[inline(always)]
-    fn take(&mut self, id: OpId) -> Operation {
+    fn remove_op(&mut self, id: OpId) -> Operation {
         self.ops.remove(id)
     }
 }
@@ -131,11 +131,11 @@ pub(crate) struct ClientHandler<'w, 'a> {
 
 impl ClientHandler<'_, '_> {
     /// Schedules the first of the selected operations that don't come from the arrival queue.
-    pub(crate) fn start(&mut self, selection: Selection) {
+    pub(crate) fn start(&mut self, filter: OpFilter) {
         self.clients.closed_loops.start(self.context);
-        self.clients.hot_reads = HotReads::new(self.context.trial, selection);
+        self.clients.hot_reads = HotReads::new(self.context.trial, filter);
         self.start_hot_reads();
-        self.schedule_drawn_writes(selection);
+        self.schedule_drawn_writes(filter);
     }
 
     #[inline]
@@ -146,14 +146,14 @@ impl ClientHandler<'_, '_> {
                 let response = self.clients.responses.remove(id);
                 self.receive(&response);
             }
-            ClientEvent::ThinkTimeOver(client) => self.begin_next_operation(client),
-            ClientEvent::Retry(op) | ClientEvent::PutDue(op) => self.begin_scheduled(op),
+            ClientEvent::ThinkTimeOver(client) => self.start_next_operation(client),
+            ClientEvent::Retry(op) | ClientEvent::PutDue(op) => self.start_deferred(op),
             ClientEvent::StepDue(flow) => self.request_key(flow, 0),
-            ClientEvent::HotRead(read) => self.begin_hot_read(read),
-            ClientEvent::EntryChanged(cache, key) => self.review_hot_reads(cache, key),
-            ClientEvent::DrawnWrite(write) => self.begin_drawn_write(write),
+            ClientEvent::HotRead(read) => self.issue_hot_read(read),
+            ClientEvent::EntryChanged(cache, key) => self.redraw_hot_reads(cache, key),
+            ClientEvent::DrawnWrite(write) => self.start_drawn_write(write),
             ClientEvent::Timeout(timer) => self.time_out(timer),
-            ClientEvent::HedgeTimer(timer) => self.hedge(timer),
+            ClientEvent::HedgeTimer(timer) => self.send_hedge(timer),
         }
     }
 
@@ -162,14 +162,14 @@ impl ClientHandler<'_, '_> {
         if let Some(recorder) = &mut self.clients.recorder
             && let Some(history) = tags.history
         {
-            recorder.issued(history, write.version);
+            recorder.record_version(history, write.version);
         }
         if let Some(change) = tags.change {
             let case = self.context.trial.case;
             self.clients.flows.changes.link_version(
                 case,
                 self.groups,
-                tags.population,
+                tags.client_group,
                 change,
                 write.key,
                 write.version,
@@ -183,7 +183,7 @@ impl ClientHandler<'_, '_> {
         self.clients
             .recorder
             .as_mut()?
-            .committed(commit.history?, commit.write.at)
+            .record_commit(commit.history?, commit.write.at)
     }
 
     #[inline]

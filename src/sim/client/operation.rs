@@ -1,6 +1,6 @@
 //! Operations of clients, from their start to their location.
 
-use edgelag_base::{Duration, LocationIx, PopulationIx, RngStream, Time};
+use edgelag_base::{ClientGroupIx, Duration, LocationIx, RngStream, Time};
 use edgelag_model::network::Leg;
 
 use super::ClientHandler;
@@ -11,24 +11,24 @@ use crate::event::{ClientEvent, OpId, RequestId};
 use crate::faults::Dropped;
 use crate::priority;
 use crate::requests::{Client, Operation, Phase, RowTtls, first_phase};
-use crate::trace::{RequestTrace, StepKind};
+use crate::trace::{StepKind, TraceId};
 use crate::trial::arrival::{Arrival, NextArrival};
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 impl ClientHandler<'_, '_> {
     /// Begins the next operation of the arrival queue.
     pub(crate) fn arrive(&mut self) {
-        let ttls = self.clients.arrivals.next_ttls();
+        let ttls = self.clients.arrivals.peek_ttls();
         let next = self.clients.arrivals.pop(self.context.trial);
-        self.enter(next, ttls);
+        self.submit(next, ttls);
     }
 
     /// An operation enters at the location of its user.
     /// `ttls` are the times to live that it sets, if any.
     #[inline]
-    pub(crate) fn enter(&mut self, mut next: NextArrival, ttls: Option<RowTtls>) {
-        if let Some(flow) = self.flow_of(&next) {
-            self.begin_flow(flow, next, ttls, None, 1);
+    pub(crate) fn submit(&mut self, mut next: NextArrival, ttls: Option<RowTtls>) {
+        if let Some(flow) = self.flow_for(&next) {
+            self.start_flow(flow, next, ttls, None, 1);
             return;
         }
 
@@ -39,30 +39,30 @@ impl ClientHandler<'_, '_> {
             requests[id].ttls = ttls;
         }
 
-        self.begin_request(next, request_id);
+        self.start_request(next, request_id);
     }
 
-    /// As [`ClientHandler::enter`], for a read that stands for `thinning` reads, or for as many
+    /// As [`ClientHandler::submit`], for a read that stands for `thinning` reads, or for as many
     /// flows.
-    pub(super) fn enter_thinned(&mut self, mut next: NextArrival, thinning: u64) {
-        if let Some(flow) = self.flow_of(&next) {
-            self.begin_flow(flow, next, None, None, thinning);
+    pub(super) fn submit_thinned(&mut self, mut next: NextArrival, thinning: u64) {
+        if let Some(flow) = self.flow_for(&next) {
+            self.start_flow(flow, next, None, None, thinning);
             return;
         }
 
         let id = self.create_request(&mut next);
-        self.thin(id, thinning);
-        self.begin_request(next, Some(id));
+        self.set_thinning(id, thinning);
+        self.start_request(next, Some(id));
     }
 
     /// Lets a new request stand for `thinning` requests of its key.
-    pub(super) fn thin(&mut self, id: RequestId, thinning: u64) {
+    pub(super) fn set_thinning(&mut self, id: RequestId, thinning: u64) {
         self.clients.requests[id].thinning = thinning;
         if thinning > 1
             && let Some(recorder) = &mut self.clients.recorder
             && let Some(index) = self.clients.requests[id].current.history
         {
-            recorder.thinned(index, thinning);
+            recorder.record_thinning(index, thinning);
         }
     }
 
@@ -79,45 +79,45 @@ impl ClientHandler<'_, '_> {
         let recorder = self.clients.recorder.as_mut()?;
         let case = self.context.trial.case;
 
-        let user = recorder.choose_user(case, next.population, next.location, &next.arrival)?;
+        let user = recorder.choose_user(case, next.client_group, next.location, &next.arrival)?;
         next.location = user.location;
-        if !recorder.is_in_scope(next.population, next.arrival.kind) {
+        if !recorder.is_in_scope(next.client_group, next.arrival.kind) {
             return None;
         }
         let requests = &mut self.clients.requests;
-        Some(recorder.begin(case, requests, next.population, user, &next.arrival))
+        Some(recorder.record_start(case, requests, next.client_group, user, &next.arrival))
     }
 
     /// Begins an operation that has no request record.
-    pub(crate) fn begin(
+    pub(crate) fn start_operation(
         &mut self,
-        population: PopulationIx,
+        client_group: ClientGroupIx,
         location: LocationIx,
         arrival: Arrival,
     ) {
-        self.begin_first_attempt(self.operation(population, location, arrival));
+        self.start_first_attempt(self.new_operation(client_group, location, arrival));
     }
 
     /// Begins an operation with the record that it has so far.
-    pub(super) fn begin_request(&mut self, next: NextArrival, request_id: Option<RequestId>) {
-        self.begin_first_attempt(Operation {
+    pub(super) fn start_request(&mut self, next: NextArrival, request_id: Option<RequestId>) {
+        self.start_first_attempt(Operation {
             request_id,
-            ..self.operation(next.population, next.location, next.arrival)
+            ..self.new_operation(next.client_group, next.location, next.arrival)
         });
     }
 
     #[inline]
-    fn begin_first_attempt(&mut self, operation: Operation) {
+    fn start_first_attempt(&mut self, operation: Operation) {
         self.context.events += 1;
-        self.context.pending.advance(operation.invoked);
+        self.context.pending.advance(operation.started_at);
 
         let case = self.context.trial.case;
         self.clients.retry_budgets.deposit(case, &operation);
-        self.begin_attempt(operation);
+        self.start_attempt(operation);
     }
 
     /// Starts the timers of an attempt, if its client has any, and sends it.
-    pub(super) fn begin_attempt(&mut self, mut operation: Operation) {
+    pub(super) fn start_attempt(&mut self, mut operation: Operation) {
         if self.clients.has_timers(self.context.trial.case, &operation) {
             self.clients.start_timers(self.context, &mut operation);
         }
@@ -125,30 +125,30 @@ impl ClientHandler<'_, '_> {
     }
 
     /// Begins an operation at the time at which it reaches its location.
-    pub(crate) fn begin_at_location(
+    pub(crate) fn start_at_location(
         &mut self,
-        population: PopulationIx,
+        client_group: ClientGroupIx,
         location: LocationIx,
         arrival: Arrival,
-        reached: Time,
+        reached_at: Time,
     ) {
         self.context.events += 2;
-        self.context.pending.advance(reached);
+        self.context.pending.advance(reached_at);
         let op = self
             .clients
-            .keep(self.operation(population, location, arrival));
+            .insert_op(self.new_operation(client_group, location, arrival));
         self.arrive_at_location(op);
     }
 
     /// The state of an operation before anything happens to it.
-    fn operation(
+    fn new_operation(
         &self,
-        population: PopulationIx,
+        client_group: ClientGroupIx,
         location: LocationIx,
         arrival: Arrival,
     ) -> Operation {
         let case = self.context.trial.case;
-        let namespace = case.populations[population].namespace;
+        let namespace = case.client_groups[client_group].namespace;
         Operation {
             namespace,
             location,
@@ -156,13 +156,13 @@ impl ClientHandler<'_, '_> {
             sub_cache: arrival.sub_cache,
             phase: first_phase(arrival.kind, &case.namespaces[namespace].updates),
             client: Client {
-                population,
+                group: client_group,
                 kind: arrival.kind,
                 measured: case.measures(arrival.at),
             },
             request_id: None,
             rng_stream: arrival.rng_stream,
-            invoked: arrival.at,
+            started_at: arrival.at,
             base: None,
         }
     }
@@ -178,13 +178,15 @@ impl ClientHandler<'_, '_> {
                 .is_in_flight = true;
         }
 
-        match self
-            .clients
-            .access_delay(self.context, &operation, Purpose::AccessUp, Leg::Request)
-        {
-            Err(Dropped) => self.clients.lose_response(self.context, operation),
+        match self.clients.access_delay(
+            self.context,
+            &operation,
+            StreamLabel::AccessUp,
+            Leg::Request,
+        ) {
+            Err(Dropped) => self.clients.time_out_dropped_rpc(self.context, operation),
             Ok(None) => {
-                let op = self.clients.keep(operation);
+                let op = self.clients.insert_op(operation);
                 self.arrive_at_location(op);
             }
             Ok(Some(delay)) => {
@@ -192,9 +194,9 @@ impl ClientHandler<'_, '_> {
                     Phase::Reading => priority::READ_ARRIVES,
                     Phase::Writing => priority::WRITE,
                 };
-                let op = self.clients.keep(operation);
+                let op = self.clients.insert_op(operation);
                 self.context
-                    .after(delay, priority, ClientEvent::AtLocation(op));
+                    .schedule_after(delay, priority, ClientEvent::AtLocation(op));
             }
         }
     }
@@ -204,15 +206,15 @@ impl ClientHandler<'_, '_> {
         let operation = &self.clients.ops[op];
         if self
             .context
-            .is_closed(operation.namespace, operation.location)
+            .is_unavailable(operation.namespace, operation.location)
         {
             self.redirect(op);
             return;
         }
 
         self.context
-            .note(operation.namespace, operation.key, || StepKind::Entered {
-                trace_id: RequestTrace::new(operation.rng_stream),
+            .record_step(operation.namespace, operation.key, || StepKind::Entered {
+                trace_id: TraceId::new(operation.rng_stream),
                 at: operation.location,
             });
         let operations = self.operations();
@@ -239,14 +241,15 @@ impl Clients {
         &self,
         context: &Context,
         operation: &Operation,
-        purpose: Purpose,
+        label: StreamLabel,
         leg: Leg,
     ) -> Result<Option<Duration>, Dropped> {
-        let population = &context.trial.case.populations[operation.client.population];
-        let access = population.access_delay.as_ref();
-        let delay = access.map(|access| access.first_of(purpose.of(self.access_stream(operation))));
+        let client_group = &context.trial.case.client_groups[operation.client.group];
+        let access = client_group.access_delay.as_ref();
+        let delay =
+            access.map(|access| access.sample_once(label.stream(self.access_stream(operation))));
 
-        if population.hedge.is_some()
+        if client_group.hedge.is_some()
             && let Some(detour) = self.hedge_detour(context, operation, leg)?
         {
             return Ok(Some(delay.unwrap_or_default() + detour));
@@ -258,9 +261,9 @@ impl Clients {
     /// copies and the put of an update travel alone.
     #[inline]
     fn access_stream(&self, operation: &Operation) -> RngStream {
-        if let Some(record) = self.requests.of(operation)
+        if let Some(record) = self.requests.for_operation(operation)
             && let Some(part) = record.step
-            && part.own_stream() == operation.rng_stream
+            && part.first_rpc_stream() == operation.rng_stream
         {
             return part.shared_stream;
         }

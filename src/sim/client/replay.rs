@@ -5,41 +5,41 @@ use std::sync::Arc;
 
 use rand::RngExt;
 
-use edgelag_base::{LocationIx, PopulationIx, RngStream, Time};
-use edgelag_model::case::{LocationShare, Trace, TraceCounts};
+use edgelag_base::{ClientGroupIx, LocationIx, RngStream, Time};
+use edgelag_model::case::{LocationFraction, Trace, TraceCounts};
 use edgelag_model::workload::{CompactReader, CompactRows, ReplayedRow, TraceRows};
 
-use crate::client::selection::Selection;
+use crate::client::selection::OpFilter;
 use crate::requests::RowTtls;
 use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, sub_cache};
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// Why a trace is broken if its file differs from what the scenario has seen.
-const CHANGED: &str = "it has changed since the scenario was loaded";
+const TRACE_CHANGED_MESSAGE: &str = "it has changed since the scenario was loaded";
 
 /// A trace that is being replayed.
 pub(crate) struct Replay {
-    population: PopulationIx,
+    client_group: ClientGroupIx,
     /// `None` after the end of the replay.
     rows: Option<RowSource>,
     rng_stream: RngStream,
 }
 
 /// The rows of a trace in memory that one group of locations replays.
-pub(crate) struct ChosenRows {
+pub(crate) struct RowSubset {
     pub(crate) rows: Arc<CompactRows>,
     /// Their numbers; `None` for all rows.
-    pub(crate) numbers: Option<Arc<Vec<u32>>>,
+    pub(crate) indices: Option<Arc<Vec<u32>>>,
 }
 
 /// Where the rows of a replay come from.
 enum RowSource {
     Memory(Enumerate<CompactReader>),
     /// Only some rows, by their numbers.
-    Chosen {
+    Subset {
         rows: Arc<CompactRows>,
-        numbers: Arc<Vec<u32>>,
+        indices: Arc<Vec<u32>>,
         next: usize,
     },
     File(Box<FileReplay>),
@@ -60,36 +60,40 @@ pub(super) struct TraceFields {
 }
 
 /// A row with its position in the trace, from 0, which selects its random stream.
-struct NumberedRow {
-    number: u64,
+struct IndexedRow {
+    index: u64,
     row: ReplayedRow,
 }
 
 impl Replay {
     /// Starts to replay the trace of a population; `None` if it has none.
-    pub(crate) fn from_population(trial: &Trial, population: PopulationIx) -> Option<Replay> {
-        let trace = trial.case.populations[population].trace.as_ref()?;
-        Some(Replay::new(trial, population, RowSource::open(trace)))
+    pub(crate) fn from_client_group(trial: &Trial, client_group: ClientGroupIx) -> Option<Replay> {
+        let trace = trial.case.client_groups[client_group].trace.as_ref()?;
+        Some(Replay::new(trial, client_group, RowSource::open(trace)))
     }
 
     /// Starts to replay some rows of a population's trace.
-    pub(crate) fn from_rows(trial: &Trial, population: PopulationIx, chosen: ChosenRows) -> Replay {
-        let rows = match chosen.numbers {
-            Some(numbers) => RowSource::Chosen {
-                rows: chosen.rows,
-                numbers,
+    pub(crate) fn from_rows(
+        trial: &Trial,
+        client_group: ClientGroupIx,
+        subset: RowSubset,
+    ) -> Replay {
+        let rows = match subset.indices {
+            Some(indices) => RowSource::Subset {
+                rows: subset.rows,
+                indices,
                 next: 0,
             },
-            None => RowSource::in_memory(chosen.rows),
+            None => RowSource::in_memory(subset.rows),
         };
-        Replay::new(trial, population, Some(rows))
+        Replay::new(trial, client_group, Some(rows))
     }
 
-    fn new(trial: &Trial, population: PopulationIx, rows: Option<RowSource>) -> Replay {
+    fn new(trial: &Trial, client_group: ClientGroupIx, rows: Option<RowSource>) -> Replay {
         Replay {
-            population,
+            client_group,
             rows,
-            rng_stream: trial.streams.replayed(population.index()),
+            rng_stream: trial.streams.trace_replay(client_group.index()),
         }
     }
 
@@ -99,26 +103,26 @@ impl Replay {
         &mut self,
         trial: &Trial,
         count: usize,
-        selection: Selection,
+        filter: OpFilter,
         block: &mut Vec<Arrival>,
         trace_fields: &mut Vec<TraceFields>,
     ) {
-        let population = &trial.case.populations[self.population];
-        let (Some(trace), Some(rows)) = (&population.trace, &mut self.rows) else {
+        let client_group = &trial.case.client_groups[self.client_group];
+        let (Some(trace), Some(rows)) = (&client_group.trace, &mut self.rows) else {
             return;
         };
-        let namespace = &trial.case.namespaces[population.namespace];
+        let namespace = &trial.case.namespaces[client_group.namespace];
 
         while block.len() < count {
-            let Some(NumberedRow { number, row }) = rows.next(trace, trial.case.duration) else {
+            let Some(IndexedRow { index, row }) = rows.next(trace, trial.case.duration) else {
                 self.rows = None;
                 return;
             };
-            if !selection.includes(population.namespace, row.kind, row.key) {
+            if !filter.includes(client_group.namespace, row.kind, row.key) {
                 continue;
             }
 
-            let rng_stream = self.rng_stream.substream(number);
+            let rng_stream = self.rng_stream.substream(index);
             block.push(Arrival {
                 at: row.at,
                 rng_stream,
@@ -127,7 +131,7 @@ impl Replay {
                 kind: row.kind,
             });
             trace_fields.push(TraceFields {
-                location: location_of(&row, trace, rng_stream),
+                location: row_location(&row, trace, rng_stream),
                 ttls: RowTtls {
                     cache: row.ttl,
                     value: row.expires,
@@ -149,14 +153,14 @@ impl RowSource {
             return Some(RowSource::File(Box::new(replay)));
         };
 
-        let problem = match trace.source.sha256() {
+        let reason = match trace.source.sha256() {
             Ok(sha256) if sha256 == rows.sha256() => {
                 return Some(RowSource::in_memory(rows.clone()));
             }
-            Ok(_) => CHANGED.to_owned(),
+            Ok(_) => TRACE_CHANGED_MESSAGE.to_owned(),
             Err(error) => error.to_string(),
         };
-        trace.mark_unreadable(problem);
+        trace.mark_unreadable(reason);
         None
     }
 
@@ -166,31 +170,31 @@ impl RowSource {
 
     /// The next row before the end of the trial.
     #[inline]
-    fn next(&mut self, trace: &Trace, duration: Time) -> Option<NumberedRow> {
+    fn next(&mut self, trace: &Trace, duration: Time) -> Option<IndexedRow> {
         match self {
             RowSource::Memory(rows) => {
-                let (number, row) = rows.next()?;
-                Some(NumberedRow {
-                    number: number as u64,
+                let (index, row) = rows.next()?;
+                Some(IndexedRow {
+                    index: index as u64,
                     row,
                 })
             }
-            RowSource::Chosen {
+            RowSource::Subset {
                 rows,
-                numbers,
+                indices,
                 next,
             } => {
-                let number = *numbers.get(*next)?;
+                let index = *indices.get(*next)?;
                 *next += 1;
-                Some(NumberedRow {
-                    number: number.into(),
-                    row: rows.without_ttls(number),
+                Some(IndexedRow {
+                    index: index.into(),
+                    row: rows.without_ttls(index),
                 })
             }
             RowSource::File(replay) => {
-                let number = replay.counts.rows;
+                let index = replay.counts.rows;
                 let row = replay.next(trace, duration)?;
-                Some(NumberedRow { number, row })
+                Some(IndexedRow { index, row })
             }
         }
     }
@@ -217,12 +221,12 @@ impl FileReplay {
                 break;
             }
             let Some(key) = trace.keys.find(row.key) else {
-                trace.mark_unreadable(CHANGED.to_owned());
+                trace.mark_unreadable(TRACE_CHANGED_MESSAGE.to_owned());
                 return None;
             };
 
             self.counts
-                .count_replayed_row(at, row.location, key.0, &row);
+                .record_replayed_row(at, row.location, key.0, &row);
             return Some(ReplayedRow {
                 at,
                 location: row.location,
@@ -233,9 +237,9 @@ impl FileReplay {
             });
         }
 
-        let loaded = &trace.counts;
-        if self.counts.rows != loaded.rows || self.counts.fingerprint != loaded.fingerprint {
-            trace.mark_unreadable(CHANGED.to_owned());
+        let expected = &trace.counts;
+        if self.counts.rows != expected.rows || self.counts.fingerprint != expected.fingerprint {
+            trace.mark_unreadable(TRACE_CHANGED_MESSAGE.to_owned());
         }
         None
     }
@@ -243,19 +247,19 @@ impl FileReplay {
 
 /// The location of the operation with this random stream. If its row names none, it is drawn.
 #[inline]
-pub(super) fn location_of(row: &ReplayedRow, trace: &Trace, rng_stream: RngStream) -> LocationIx {
+pub(super) fn row_location(row: &ReplayedRow, trace: &Trace, rng_stream: RngStream) -> LocationIx {
     if let Some(location) = row.location {
         return location;
     }
-    match &trace.location_shares[..] {
+    match &trace.location_fractions[..] {
         [only] => only.location,
-        shares => draw_location(shares, rng_stream),
+        fractions => draw_location(fractions, rng_stream),
     }
 }
 
-fn draw_location(shares: &[LocationShare], rng_stream: RngStream) -> LocationIx {
-    let point: f64 = Purpose::Placed.of(rng_stream).rng().random();
-    let index = shares.partition_point(|share| share.cumulative <= point);
+fn draw_location(fractions: &[LocationFraction], rng_stream: RngStream) -> LocationIx {
+    let point: f64 = StreamLabel::Location.stream(rng_stream).rng().random();
+    let index = fractions.partition_point(|fraction| fraction.cumulative <= point);
     // Rounding can leave the last cumulative share below 1.
-    shares[index.min(shares.len() - 1)].location
+    fractions[index.min(fractions.len() - 1)].location
 }

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use edgelag_base::{LocationIx, PopulationIx};
+use edgelag_base::{ClientGroupIx, LocationIx};
 use edgelag_model::workload::{CompactRows, OpKind};
 
-use crate::client::replay::{ChosenRows, location_of};
+use crate::client::replay::{RowSubset, row_location};
 use crate::trial::Trial;
 
 /// The reads of one population.
@@ -22,29 +22,29 @@ impl ReplayedReads {
     /// Returns `None` if it replays no reads, or if the trace has changed.
     pub(crate) fn new(
         trial: &Trial,
-        population: PopulationIx,
-        together: bool,
+        client_group: ClientGroupIx,
+        single_partition: bool,
     ) -> Option<ReplayedReads> {
-        let clients = &trial.case.populations[population];
+        let clients = &trial.case.client_groups[client_group];
         let trace = clients.trace.as_ref()?;
-        if trace.read_error().is_some() || clients.mix.share(OpKind::Read) <= 0.0 {
+        if trace.read_error().is_some() || clients.mix.fraction(OpKind::Read) <= 0.0 {
             return None;
         }
         let rows = trace.rows.clone()?;
-        if together {
+        if single_partition {
             return Some(ReplayedReads {
                 rows,
                 by_location: None,
             });
         }
 
-        let rng_stream = trial.streams.replayed(population.index());
+        let rng_stream = trial.streams.trace_replay(client_group.index());
         let mut by_location = vec![Vec::new(); trial.case.locations.len()];
-        for number in 0..rows.count() as u32 {
-            let row = rows.without_ttls(number);
+        for index in 0..rows.count() as u32 {
+            let row = rows.without_ttls(index);
             if row.kind == OpKind::Read {
-                let location = location_of(&row, trace, rng_stream.substream(number.into()));
-                by_location[location].push(number);
+                let location = row_location(&row, trace, rng_stream.substream(index.into()));
+                by_location[location].push(index);
             }
         }
 
@@ -55,16 +55,16 @@ impl ReplayedReads {
     }
 
     /// The reads in a group of locations, possibly among other rows; `None` if there are none.
-    pub(crate) fn of_group(&self, group: &[LocationIx]) -> Option<ChosenRows> {
+    pub(crate) fn rows_for(&self, group: &[LocationIx]) -> Option<RowSubset> {
         let rows = self.rows.clone();
         let Some(by_location) = &self.by_location else {
-            return Some(ChosenRows {
+            return Some(RowSubset {
                 rows,
-                numbers: None,
+                indices: None,
             });
         };
 
-        let numbers = if let &[only] = group {
+        let indices = if let &[only] = group {
             by_location[only].clone()
         } else {
             let mut merged = Vec::new();
@@ -74,13 +74,13 @@ impl ReplayedReads {
             merged.sort_unstable();
             Arc::new(merged)
         };
-        if numbers.is_empty() {
+        if indices.is_empty() {
             return None;
         }
 
-        Some(ChosenRows {
+        Some(RowSubset {
             rows,
-            numbers: Some(numbers),
+            indices: Some(indices),
         })
     }
 }

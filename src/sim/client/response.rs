@@ -3,62 +3,64 @@
 use rand::RngExt;
 
 use edgelag_base::{Duration, Failure, KeyId, Time};
-use edgelag_model::cache::Snapshot;
-use edgelag_model::case::Population;
+use edgelag_model::cache::ReadResponse;
+use edgelag_model::case::ClientGroup;
 use edgelag_model::network::Leg;
-use edgelag_model::replication::Position;
+use edgelag_model::replication::LogPosition;
 use edgelag_model::workload::OpKind;
 
 use super::{ClientHandler, Clients};
 use crate::context::Context;
-use crate::counters::EndedOperation;
+use crate::counters::FinishedOperation;
 use crate::event::{ClientEvent, OpId, RequestId};
 use crate::faults::links::Dropped;
 use crate::oracle::ResponseSource;
 use crate::priority;
-use crate::request_record::{PartOfStep, Rpc};
+use crate::request_record::{Rpc, StepPart};
 use crate::requests::{CheckedRead, Operation, Phase, Response, RowTtls};
-use crate::trace::{RequestTrace, StepKind};
+use crate::trace::{StepKind, TraceId};
 use crate::trial::arrival::{Arrival, NextArrival};
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// From the location back to the client.
 impl ClientHandler<'_, '_> {
     /// A location sends the result of an operation to its client.
-    pub(crate) fn respond(&mut self, op: OpId, snapshot: Snapshot, source: ResponseSource) {
-        let operation = self.clients.take(op);
+    pub(crate) fn respond(&mut self, op: OpId, result: ReadResponse, source: ResponseSource) {
+        let operation = self.clients.remove_op(op);
         let group = &self.groups[operation.namespace];
         let mut response = Response {
             operation,
-            snapshot: group.without_expired(operation.key, snapshot, self.context.now()),
+            result: group.apply_expiry(operation.key, result, self.context.now()),
             source,
         };
         if let Some(name) = self.operations().named_version(&operation)
-            && snapshot.failure.is_none()
+            && result.failure.is_none()
         {
-            response.snapshot.lacks_name =
-                !group.sees(operation.key, snapshot.version, name.version);
+            response.result.is_name_missing =
+                !group.sees(operation.key, result.version, name.version);
         }
 
         self.context
-            .note(operation.namespace, operation.key, || StepKind::Served {
-                trace_id: RequestTrace::new(operation.rng_stream),
+            .record_step(operation.namespace, operation.key, || StepKind::Served {
+                trace_id: TraceId::new(operation.rng_stream),
                 at: operation.location,
             });
 
         match self.delay_to_client(&mut response) {
-            Err(Dropped) => self.clients.lose_response(self.context, response.operation),
+            Err(Dropped) => self
+                .clients
+                .time_out_dropped_rpc(self.context, response.operation),
             Ok(None) => self.receive(&response),
             Ok(Some(delay)) => {
                 let id = self.clients.responses.insert(response);
                 self.context
-                    .after(delay, operation.priority(), ClientEvent::Response(id));
+                    .schedule_after(delay, operation.priority(), ClientEvent::Response(id));
             }
         }
     }
 
     /// Keeps the log position that a replica sends along with its response.
-    pub(crate) fn attach_position(&mut self, op: OpId, position: Position) {
+    pub(crate) fn attach_position(&mut self, op: OpId, position: LogPosition) {
         let operation = &self.clients.ops[op];
         if let Some(request) = operation.request_id {
             self.clients.requests[request]
@@ -74,7 +76,7 @@ impl ClientHandler<'_, '_> {
     fn delay_to_client(&mut self, response: &mut Response) -> Result<Option<Duration>, Dropped> {
         let operation = &mut response.operation;
         let served_at = operation.location;
-        let delay_by_faults = if self.context.faults.is_some() {
+        let redirect_delay = if self.context.faults.is_some() {
             self.clients.return_redirected(self.context, operation)?
         } else {
             Duration::ZERO
@@ -83,10 +85,10 @@ impl ClientHandler<'_, '_> {
         let mut delay = self.clients.access_delay(
             self.context,
             operation,
-            Purpose::AccessDown,
+            StreamLabel::AccessDown,
             Leg::Response,
         )?;
-        if self.stations.exist() {
+        if self.stations.is_enabled() {
             let thinning = self.operations().thinning(operation) as u32;
             delay = self.stations.transfer_to_client(
                 self.context,
@@ -97,8 +99,8 @@ impl ClientHandler<'_, '_> {
             );
         }
 
-        if delay_by_faults > Duration::ZERO {
-            delay = Some(delay.unwrap_or_default() + delay_by_faults);
+        if redirect_delay > Duration::ZERO {
+            delay = Some(delay.unwrap_or_default() + redirect_delay);
         }
         Ok(delay)
     }
@@ -111,14 +113,14 @@ impl ClientHandler<'_, '_> {
             .clients
             .timed_request(self.context.trial.case, operation)
         else {
-            self.act_on(response);
+            self.handle_response(response);
             return;
         };
 
         let accepted = self.clients.accept(self.context, id, response);
         self.clients.requests.end_rpc(id, operation.rng_stream);
         if let Some(response) = accepted {
-            self.act_on(&response);
+            self.handle_response(&response);
         }
     }
 }
@@ -126,15 +128,15 @@ impl ClientHandler<'_, '_> {
 /// What a client does with a response.
 impl ClientHandler<'_, '_> {
     /// A client acts on the result of its current attempt.
-    pub(super) fn act_on(&mut self, response: &Response) {
+    pub(super) fn handle_response(&mut self, response: &Response) {
         let operation = &response.operation;
-        if let Some(failure) = response.snapshot.failure {
+        if let Some(failure) = response.result.failure {
             self.fail_attempt(response, failure);
             return;
         }
 
         if operation.phase == Phase::Reading && operation.client.kind == OpKind::Update {
-            self.begin_put(response);
+            self.start_put(response);
         } else {
             self.end_operation(response, None);
         }
@@ -146,7 +148,7 @@ impl ClientHandler<'_, '_> {
     fn end_operation(&mut self, response: &Response, failure: Option<Failure>) {
         let operation = &response.operation;
         match self.clients.leave_step(operation) {
-            Some(part) => self.end_part_of_step(part, response),
+            Some(part) => self.finish_step_part(part, response),
             None => self.finish_operation(response, failure),
         }
     }
@@ -168,21 +170,21 @@ impl ClientHandler<'_, '_> {
 
     /// Begins the put of an update after the response to its get, or schedules it after the think
     /// time of the client.
-    fn begin_put(&mut self, response: &Response) {
+    fn start_put(&mut self, response: &Response) {
         let get = response.operation;
         let now = self.context.now();
-        let population = &self.context.trial.case.populations[get.client.population];
-        let think = population.think.as_ref();
+        let client_group = &self.context.trial.case.client_groups[get.client.group];
+        let think = client_group.think.as_ref();
         let think_time = match think {
-            Some(think) => think.first_of(Purpose::Think.of(get.rng_stream)),
+            Some(think) => think.sample_once(StreamLabel::Think.stream(get.rng_stream)),
             None => Duration::ZERO,
         };
         let put = Operation {
             phase: Phase::Writing,
-            rng_stream: Purpose::Put.of(get.rng_stream),
+            rng_stream: StreamLabel::Put.stream(get.rng_stream),
             // Latency does not include the think time.
-            invoked: get.invoked + think_time,
-            base: Some(response.snapshot.version),
+            started_at: get.started_at + think_time,
+            base: Some(response.result.version),
             ..get
         };
 
@@ -190,9 +192,9 @@ impl ClientHandler<'_, '_> {
         if let Some(recorder) = &mut self.clients.recorder
             && let Some(get_history) = self.clients.requests.history(&get)
         {
-            put_history = Some(recorder.begin_put(get_history, now + think_time));
+            put_history = Some(recorder.record_put(get_history, now + think_time));
         }
-        self.check(response, get.invoked);
+        self.check_read(response, get.started_at);
 
         if let Some(id) = get.request_id {
             if think.is_some() {
@@ -204,9 +206,12 @@ impl ClientHandler<'_, '_> {
         }
 
         if think.is_some() {
-            let op = self.clients.keep(put);
-            self.context
-                .after(think_time, priority::WRITE_BEGINS, ClientEvent::PutDue(op));
+            let op = self.clients.insert_op(put);
+            self.context.schedule_after(
+                think_time,
+                priority::WRITE_STARTS,
+                ClientEvent::PutDue(op),
+            );
         } else {
             self.send_to_location(put);
         }
@@ -215,56 +220,57 @@ impl ClientHandler<'_, '_> {
     /// Determines whether the result of a read is stale, and counts the read. Its latency counts
     /// from `since`.
     #[inline]
-    fn check(&mut self, response: &Response, since: Time) {
+    fn check_read(&mut self, response: &Response, since: Time) {
         let operation = &response.operation;
-        self.take_over_position(response);
+        self.advance_session_token(response);
 
         let read = CheckedRead {
             kind: operation.client.kind,
-            invoked: operation.invoked,
-            since,
+            started_at: operation.started_at,
+            latency_start: since,
             measured: operation.client.measured,
             weight: self.operations().weight(operation),
-            snapshot: response.snapshot,
+            read_response: response.result,
             source: response.source,
             at: self.context.now(),
         };
         let group = &self.groups[operation.namespace];
-        let verdict = self.meters[operation.namespace].count_read(
+        let check = self.meters[operation.namespace].count_read(
             group,
             operation.location,
             operation.key,
             &read,
         );
-        self.context.note(operation.namespace, operation.key, || {
-            response.answered_step(verdict)
-        });
+        self.context
+            .record_step(operation.namespace, operation.key, || {
+                response.trace_step(check)
+            });
 
         if let Some(recorder) = &mut self.clients.recorder
             && let Some(history) = self.clients.requests.history(operation)
         {
-            let cause = group.cause(operation.key, read.source, read.snapshot, verdict);
-            recorder.read(history, &read, verdict, cause);
+            let cause = group.cause(operation.key, read.source, read.read_response, check);
+            recorder.record_read(history, &read, check, cause);
         }
     }
 
     /// Moves the session token of a user forward in the log, after a successful operation.
     #[inline]
-    fn take_over_position(&mut self, response: &Response) {
+    fn advance_session_token(&mut self, response: &Response) {
         let operation = &response.operation;
-        let population = &self.context.trial.case.populations[operation.client.population];
+        let client_group = &self.context.trial.case.client_groups[operation.client.group];
         if let Some(recorder) = &mut self.clients.recorder
             && let Some(log) = self.groups[operation.namespace].replicas.log()
-            && population.has_position_token()
-            && let Some(request) = self.clients.requests.of(operation)
+            && client_group.has_position_token()
+            && let Some(request) = self.clients.requests.for_operation(operation)
             && let Some(user) = request.user
         {
             // A version can come from a cache, or have overtaken earlier entries of the log.
-            let of_version = log.position_of(operation.key, response.snapshot.version);
+            let version_position = log.find_position(operation.key, response.result.version);
             let position = request
                 .current
                 .position
-                .max(of_version.unwrap_or(Position::START));
+                .max(version_position.unwrap_or(LogPosition::START));
             recorder.users.advance(user, operation.namespace, position);
         }
     }
@@ -272,11 +278,11 @@ impl ClientHandler<'_, '_> {
     /// A client has the response to a read.
     fn finish_read(&mut self, response: &Response) {
         let operation = &response.operation;
-        self.check(response, self.clients.requests.latency_start(operation));
-        self.count_end(response);
+        self.check_read(response, self.clients.requests.latency_start(operation));
+        self.record_completion(response);
         self.clients.release_succeeded(operation);
 
-        if response.snapshot.version.is_absent() {
+        if response.result.version.is_absent() {
             self.write_on_miss(response);
         }
     }
@@ -285,23 +291,23 @@ impl ClientHandler<'_, '_> {
     fn write_on_miss(&mut self, miss: &Response) {
         let read = &miss.operation;
         let case = self.context.trial.case;
-        let Some(writers) = case.populations[read.client.population].miss_writers else {
+        let Some(writers) = case.client_groups[read.client.group].miss_writers else {
             return;
         };
 
         let write = NextArrival {
-            population: writers,
+            client_group: writers,
             location: read.location,
             arrival: Arrival {
                 at: self.context.now(),
-                rng_stream: Purpose::Put.of(read.rng_stream),
+                rng_stream: StreamLabel::Put.stream(read.rng_stream),
                 key: read.key,
                 sub_cache: read.sub_cache,
                 kind: OpKind::Write,
             },
         };
-        let value = self.initial_expiry(&case.populations[writers], read.key);
-        self.enter(
+        let value = self.residual_ttl(&case.client_groups[writers], read.key);
+        self.submit(
             write,
             value.is_some().then_some(RowTtls { cache: None, value }),
         );
@@ -309,43 +315,45 @@ impl ClientHandler<'_, '_> {
 
     /// What is left of the value that a key would have had when the traffic began, in the steady
     /// state. Without it, all hot keys would be written together, and expire together ever after.
-    fn initial_expiry(&self, writers: &Population, key: KeyId) -> Option<Duration> {
+    fn residual_ttl(&self, writers: &ClientGroup, key: KeyId) -> Option<Duration> {
         let now = self.context.now();
         if now >= Time::ZERO {
             return None;
         }
 
         let group = &self.groups[writers.namespace];
-        let stream = Purpose::Expiry.of(group.stream).substream(key.0.into());
-        let ttl = writers.expires.as_ref()?.first_of(stream);
-        let left: f64 = Purpose::InitialExpiry.of(stream).rng().random();
-        let expires = group.spec.begins + ttl.mul_f64(left);
-        (now < expires).then(|| expires.since(now))
+        let stream = StreamLabel::Expiry
+            .stream(group.stream)
+            .substream(key.0.into());
+        let ttl = writers.expires.as_ref()?.sample_once(stream);
+        let remaining_fraction: f64 = StreamLabel::InitialExpiry.stream(stream).rng().random();
+        let expires_at = group.spec.starts_at + ttl.mul_f64(remaining_fraction);
+        (now < expires_at).then(|| expires_at.since(now))
     }
 
     /// A client has the acknowledgment of a write.
     fn finish_write(&mut self, response: &Response) {
         let operation = &response.operation;
         let now = self.context.now();
-        self.count_end(response);
+        self.record_completion(response);
 
-        let write = self.ended(operation);
+        let write = self.summarize(operation);
         let meter = &mut self.meters[operation.namespace];
-        meter.tally.count_write(write, now);
+        meter.counters.count_write(write, now);
         if write.measured {
             meter.count_written_value(
                 operation.key,
                 write.kind == OpKind::Delete,
-                write.invoked,
+                write.started_at,
                 write.weight,
             );
         }
 
-        self.take_over_position(response);
+        self.advance_session_token(response);
         if let Some(recorder) = &mut self.clients.recorder
             && let Some(history) = self.clients.requests.history(operation)
         {
-            recorder.written(history, now, response.snapshot.version);
+            recorder.record_write_ack(history, now, response.result.version);
         }
         self.clients.release_succeeded(operation);
     }
@@ -355,19 +363,20 @@ impl ClientHandler<'_, '_> {
     fn fail_attempt(&mut self, response: &Response, failure: Failure) {
         let operation = &response.operation;
         self.context
-            .note(operation.namespace, operation.key, || StepKind::Failed {
-                trace_id: RequestTrace::new(operation.rng_stream),
+            .record_step(operation.namespace, operation.key, || StepKind::Failed {
+                trace_id: TraceId::new(operation.rng_stream),
                 failure,
             });
 
         let part = self
             .clients
             .requests
-            .of(operation)
+            .for_operation(operation)
             .and_then(|record| record.step);
-        let is_beyond_repair = part
-            .is_some_and(|part| self.may_have_overwritten(part.flow, part.nth.into(), response));
-        if is_beyond_repair || !self.retry(operation, failure) {
+        let is_unrecoverable = part.is_some_and(|part| {
+            self.may_have_overwritten(part.flow, part.key_index.into(), response)
+        });
+        if is_unrecoverable || !self.retry(operation, failure) {
             self.end_operation(response, Some(failure));
         }
     }
@@ -376,17 +385,17 @@ impl ClientHandler<'_, '_> {
     fn finish_failed(&mut self, response: &Response, failure: Failure) {
         let operation = &response.operation;
         let now = self.context.now();
-        self.count_end(response);
+        self.record_completion(response);
 
-        let failed = self.ended(operation);
+        let summary = self.summarize(operation);
         let is_cached_read =
             operation.phase == Phase::Reading && self.groups[operation.namespace].spec.has_caches();
-        let tally = &mut self.meters[operation.namespace].tally;
-        tally.count_failure(failed, failure, is_cached_read, now);
+        let counters = &mut self.meters[operation.namespace].counters;
+        counters.count_failure(summary, failure, is_cached_read, now);
         if let Some(recorder) = &mut self.clients.recorder
             && let Some(history) = self.clients.requests.history(operation)
         {
-            recorder.failed(history, now, failure);
+            recorder.record_failure(history, now, failure);
         }
 
         if let Some(id) = operation.request_id {
@@ -395,11 +404,11 @@ impl ClientHandler<'_, '_> {
     }
 
     /// An operation as the tallies count it when it ends.
-    pub(super) fn ended(&self, operation: &Operation) -> EndedOperation {
-        EndedOperation {
+    pub(super) fn summarize(&self, operation: &Operation) -> FinishedOperation {
+        FinishedOperation {
             location: operation.location,
             kind: operation.client.kind,
-            invoked: self.clients.requests.latency_start(operation),
+            started_at: self.clients.requests.latency_start(operation),
             measured: operation.client.measured,
             weight: self.operations().weight(operation),
         }
@@ -408,13 +417,13 @@ impl ClientHandler<'_, '_> {
     /// Adds the end of an operation to the fingerprint, and lets a client in a closed loop
     /// continue.
     #[inline]
-    fn count_end(&mut self, response: &Response) {
+    fn record_completion(&mut self, response: &Response) {
         let operation = &response.operation;
         let now = self.context.now();
         self.context
-            .count_response(operation.rng_stream, now, response.snapshot.version);
+            .fingerprint_response(operation.rng_stream, now, response.result.version);
 
-        if let Some(record) = self.clients.requests.of(operation)
+        if let Some(record) = self.clients.requests.for_operation(operation)
             && let Some(client) = record.closed_loop
         {
             self.clients.closed_loops.think(self.context, client);
@@ -425,16 +434,16 @@ impl ClientHandler<'_, '_> {
 impl Clients {
     /// Takes an operation that has its result out of its step; `None` if it belongs to no flow.
     #[inline]
-    fn leave_step(&mut self, operation: &Operation) -> Option<PartOfStep> {
+    fn leave_step(&mut self, operation: &Operation) -> Option<StepPart> {
         self.requests[operation.request_id?].step.take()
     }
 
     /// A message between a client and another location is lost. The operation fails after the
     /// timeout of its namespace.
     #[cold]
-    pub(super) fn lose_response(&mut self, context: &mut Context, operation: Operation) {
+    pub(super) fn time_out_dropped_rpc(&mut self, context: &mut Context, operation: Operation) {
         let timeout = context.trial.case.namespaces[operation.namespace].timeout;
-        let at = (operation.invoked + timeout.unwrap_or_default()).max(context.now());
+        let at = (operation.started_at + timeout.unwrap_or_default()).max(context.now());
         let priority = match operation.phase {
             Phase::Reading => priority::READ_RESPONSE,
             Phase::Writing => priority::WRITE,
@@ -443,7 +452,7 @@ impl Clients {
         let id = self
             .responses
             .insert(Response::failed(operation, Failure::TimedOut, at));
-        context.at(at, priority, ClientEvent::Response(id));
+        context.schedule_at(at, priority, ClientEvent::Response(id));
     }
 
     /// The put of an update belongs to the same attempt as its get, and inherits its timers.
@@ -458,7 +467,7 @@ impl Clients {
         record.continue_with(rpc);
 
         if let Some(earlier) = &mut record.earlier_attempts {
-            earlier.since = earlier.since + think_time;
+            earlier.latency_start = earlier.latency_start + think_time;
         }
         if let Some(timer) = record.timer {
             self.ops[timer.original] = *put;

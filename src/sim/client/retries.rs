@@ -3,8 +3,8 @@
 use rand::RngExt;
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Duration, Failure, LocationIx, PopulationIx, Probability, RngStream};
-use edgelag_model::case::{Case, Population};
+use edgelag_base::{ClientGroupIx, Duration, Failure, LocationIx, Probability, RngStream};
+use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::conflicts::{Retries, UpdatesSpec};
 use edgelag_model::workload::OpKind;
 
@@ -13,54 +13,55 @@ use crate::event::{ClientEvent, OpId};
 use crate::priority;
 use crate::request_record::{EarlierAttempts, Rpc};
 use crate::requests::{Operation, Phase, first_phase};
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 impl ClientHandler<'_, '_> {
     /// Schedules a retry of a failed operation if its client may retry it. Returns whether it did.
-    pub(super) fn retry(&mut self, failed: &Operation, failure: Failure) -> bool {
+    pub(super) fn retry(&mut self, operation: &Operation, failure: Failure) -> bool {
         let case = self.context.trial.case;
-        let Some(rule) = retry_rule(case, failed, failure) else {
+        let Some(rule) = retry_rule(case, operation, failure) else {
             return false;
         };
 
-        let record = self.clients.requests.of(failed);
+        let record = self.clients.requests.for_operation(operation);
         let earlier = record.and_then(|record| record.earlier_attempts);
         let earlier = earlier.unwrap_or(EarlierAttempts {
             count: 0,
-            since: failed.invoked,
+            latency_start: operation.started_at,
         });
         if earlier.count >= rule.retries {
             return false;
         }
         // A conflict is no sign of overload, so the budget does not limit its retries.
-        if failure != Failure::Conflict && !self.clients.retry_budgets.try_withdraw(case, failed) {
+        if failure != Failure::Conflict && !self.clients.retry_budgets.try_withdraw(case, operation)
+        {
             return false;
         }
 
-        let kind = failed.client.kind;
-        if failed.client.measured {
-            let request = self.ended(failed);
-            let tally = &mut self.meters[failed.namespace].tally;
-            tally.count_retry(request, self.context.now());
+        let kind = operation.client.kind;
+        if operation.client.measured {
+            let request = self.summarize(operation);
+            let counters = &mut self.meters[operation.namespace].counters;
+            counters.count_retry(request, self.context.now());
         }
 
-        let rng_stream = Purpose::Retry.of(failed.rng_stream);
+        let rng_stream = StreamLabel::Retry.stream(operation.rng_stream);
         let mut retry = Operation {
-            phase: first_phase(kind, &case.namespaces[failed.namespace].updates),
+            phase: first_phase(kind, &case.namespaces[operation.namespace].updates),
             rng_stream,
-            invoked: self.context.now() + backoff(rule, earlier.count, rng_stream),
+            started_at: self.context.now() + backoff(rule, earlier.count, rng_stream),
             base: None,
-            ..*failed
+            ..*operation
         };
         self.record_retry(&mut retry, earlier, failure);
 
         let priority = match retry.phase {
-            Phase::Reading => priority::READ_BEGINS,
-            Phase::Writing => priority::WRITE_BEGINS,
+            Phase::Reading => priority::READ_STARTS,
+            Phase::Writing => priority::WRITE_STARTS,
         };
-        let op = self.clients.keep(retry);
+        let op = self.clients.insert_op(retry);
         self.context
-            .at(retry.invoked, priority, ClientEvent::Retry(op));
+            .schedule_at(retry.started_at, priority, ClientEvent::Retry(op));
         true
     }
 
@@ -72,10 +73,10 @@ impl ClientHandler<'_, '_> {
 
         let mut history = None;
         if let Some(recorder) = &mut self.clients.recorder
-            && let Some(failed) = record.current.history
+            && let Some(failed_index) = record.current.history
         {
-            history = Some(recorder.begin_retry(failed, retry));
-            recorder.failed(failed, self.context.now(), failure);
+            history = Some(recorder.record_retry(failed_index, retry));
+            recorder.record_failure(failed_index, self.context.now(), failure);
         }
 
         record.continue_with(Rpc::new(retry.rng_stream, history));
@@ -86,9 +87,9 @@ impl ClientHandler<'_, '_> {
     }
 
     /// Begins an attempt that was scheduled: a retry, or the put of an update after the think time.
-    pub(super) fn begin_scheduled(&mut self, op: OpId) {
-        let operation = self.clients.take(op);
-        self.begin_attempt(operation);
+    pub(super) fn start_deferred(&mut self, op: OpId) {
+        let operation = self.clients.remove_op(op);
+        self.start_attempt(operation);
     }
 }
 
@@ -104,14 +105,14 @@ fn retry_rule(case: &Case, operation: &Operation, failure: Failure) -> Option<Re
         | Failure::Throttled
         | Failure::Unavailable
         | Failure::Overloaded
-        | Failure::StoreError => case.populations[client.population].retries,
+        | Failure::StoreError => case.client_groups[client.group].retries,
     }
 }
 
 /// The wait before a retry that follows `earlier_retries` others.
 pub(super) fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream) -> Duration {
-    let uniform: f64 = Purpose::Backoff.of(rng_stream).rng().random();
-    let jitter = 1.0 + rule.jitter.share() * (2.0 * uniform - 1.0);
+    let uniform: f64 = StreamLabel::Backoff.stream(rng_stream).rng().random();
+    let jitter = 1.0 + rule.jitter.fraction() * (2.0 * uniform - 1.0);
     Duration::from_nanos_f64(rule.mean_backoff_nanos(earlier_retries) * jitter)
 }
 
@@ -124,18 +125,18 @@ const MAX_BUDGET: u64 = 10 * ONE_RETRY;
 /// operation adds a share of one.
 pub(super) struct RetryBudgets {
     /// Whether any population has a budget.
-    is_used: bool,
+    is_enabled: bool,
     /// In millionths of a retry.
-    balances: FxHashMap<(PopulationIx, LocationIx), u64>,
+    balances: FxHashMap<(ClientGroupIx, LocationIx), u64>,
 }
 
 impl RetryBudgets {
     pub(super) fn new(case: &Case) -> RetryBudgets {
         RetryBudgets {
-            is_used: case
-                .populations
+            is_enabled: case
+                .client_groups
                 .iter()
-                .any(|population| budget_share(population).is_some()),
+                .any(|client_group| budget_ratio(client_group).is_some()),
             balances: FxHashMap::default(),
         }
     }
@@ -143,19 +144,19 @@ impl RetryBudgets {
     /// Adds the share of a new operation to the budget of its clients, if they have one.
     #[inline]
     pub(super) fn deposit(&mut self, case: &Case, operation: &Operation) {
-        if self.is_used
-            && let Some(share) = budget_share(&case.populations[operation.client.population])
+        if self.is_enabled
+            && let Some(ratio) = budget_ratio(&case.client_groups[operation.client.group])
         {
-            let earned = (share.as_f64() * ONE_RETRY as f64).round() as u64;
+            let credit = (ratio.as_f64() * ONE_RETRY as f64).round() as u64;
             let balance = self.balance_for(operation);
-            *balance = (*balance + earned).min(MAX_BUDGET);
+            *balance = (*balance + credit).min(MAX_BUDGET);
         }
     }
 
     /// Takes one retry from the budget of an operation's clients. Returns `false` if they have a
     /// budget and it does not suffice.
     fn try_withdraw(&mut self, case: &Case, operation: &Operation) -> bool {
-        if budget_share(&case.populations[operation.client.population]).is_none() {
+        if budget_ratio(&case.client_groups[operation.client.group]).is_none() {
             return true;
         }
 
@@ -168,12 +169,12 @@ impl RetryBudgets {
     }
 
     fn balance_for(&mut self, operation: &Operation) -> &mut u64 {
-        let clients = (operation.client.population, operation.location);
-        self.balances.entry(clients).or_insert(MAX_BUDGET)
+        let bucket = (operation.client.group, operation.location);
+        self.balances.entry(bucket).or_insert(MAX_BUDGET)
     }
 }
 
 /// The share of a retry that each operation earns; `None` if retries are not limited by a budget.
-fn budget_share(population: &Population) -> Option<Probability> {
-    population.retries?.budget
+fn budget_ratio(client_group: &ClientGroup) -> Option<Probability> {
+    client_group.retries?.budget
 }

@@ -8,10 +8,10 @@ use std::ops::Range;
 use rand::RngExt;
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time};
-use edgelag_model::case::Stream;
+use edgelag_model::case::TrafficStream;
 use edgelag_model::workload::OpKind;
 
-use crate::client::selection::Selection;
+use crate::client::selection::OpFilter;
 use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, sub_cache};
 
@@ -32,14 +32,14 @@ impl Schedule {
     pub(super) fn new(
         trial: &Trial,
         namespace: NamespaceIx,
-        stream: &Stream,
+        stream: &TrafficStream,
         parent: RngStream,
-        selection: Selection,
+        filter: OpFilter,
     ) -> Option<Schedule> {
         let interval = stream.process.interval_per_key()?;
         let kind = OpKind::ALL
             .into_iter()
-            .find(|&kind| stream.mix.share(kind) > 0.0)?;
+            .find(|&kind| stream.mix.fraction(kind) > 0.0)?;
         let rng_stream = parent.named("schedule").named(kind.name());
         let Range { start, end } = trial.case.traffic_times(namespace);
 
@@ -47,8 +47,8 @@ impl Schedule {
         let first_operation = |key: KeyId| {
             let mut rng = rng_stream.substream(key.0.into()).rng();
             let phase = Duration::from_nanos(rng.random_range(0..interval.as_nanos()));
-            let at = start + start.earlier_by(phase).next_period(interval).begins_in;
-            (at < end && selection.includes(namespace, kind, key)).then_some((at, key))
+            let at = start + start.earlier_by(phase).next_period(interval).starts_in;
+            (at < end && filter.includes(namespace, kind, key)).then_some((at, key))
         };
         let key_count = trial.case.namespaces[namespace].catalog.count() as u32;
         let mut due: Vec<_> = match &trial.sample {

@@ -2,8 +2,8 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Duration, Failure, LocationIx, PopulationIx};
-use edgelag_model::case::{Case, Population};
+use edgelag_base::{ClientGroupIx, Duration, Failure, LocationIx};
+use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::hedge_delay::{HedgeAfter, LatencyQuantiles};
 use edgelag_model::network::Leg;
 use edgelag_model::workload::OpKind;
@@ -17,26 +17,29 @@ use crate::message::Endpoints;
 use crate::priority;
 use crate::request_record::AttemptTimer;
 use crate::requests::{Operation, Phase, Response};
-use crate::trace::{RequestTrace, StepKind};
-use crate::trial::streams::Purpose;
+use crate::trace::{StepKind, TraceId};
+use crate::trial::streams::StreamLabel;
 
 /// What the timers of all requests share. Those of one request are in its record.
 #[derive(Default)]
 pub(super) struct ClientTimers {
     /// Whether any population has timers. Saves all others the lookup of their population.
-    is_used: bool,
+    is_enabled: bool,
     /// The number of the next attempt with timers.
     next_number: u32,
     /// The latencies of reads, if their clients hedge after a quantile of them.
-    latencies: LatencyQuantiles<(PopulationIx, LocationIx)>,
+    latencies: LatencyQuantiles<(ClientGroupIx, LocationIx)>,
     /// For each population and location: the other locations of the population, nearest first.
-    neighbors: FxHashMap<(PopulationIx, LocationIx), Vec<LocationIx>>,
+    neighbors: FxHashMap<(ClientGroupIx, LocationIx), Vec<LocationIx>>,
 }
 
 impl ClientTimers {
     pub(super) fn new(case: &Case) -> ClientTimers {
         ClientTimers {
-            is_used: case.populations.iter().any(Population::depends_on_latency),
+            is_enabled: case
+                .client_groups
+                .iter()
+                .any(ClientGroup::depends_on_latency),
             ..ClientTimers::default()
         }
     }
@@ -49,9 +52,9 @@ impl ClientTimers {
         read: &Operation,
         after: HedgeAfter,
     ) {
-        let clients = (read.client.population, read.location);
+        let clients = (read.client.group, read.location);
         if let Some(delay) = self.latencies.hedge_delay(clients, after) {
-            context.after(delay, priority::READ_BEGINS, ClientEvent::HedgeTimer(id));
+            context.schedule_after(delay, priority::READ_STARTS, ClientEvent::HedgeTimer(id));
         }
     }
 
@@ -61,34 +64,37 @@ impl ClientTimers {
         &mut self,
         case: &Case,
         read: &Operation,
-        avoided: Option<LocationIx>,
+        exclude: Option<LocationIx>,
     ) -> LocationIx {
-        let population = read.client.population;
+        let client_group = read.client.group;
         let home = read.location;
-        let neighbors = self.neighbors.entry((population, home)).or_insert_with(|| {
-            let mut others = case.populations[population].at.clone();
-            others.retain(|&other| other != home);
-            others.sort_by_key(|&other| case.nearness(home, other));
-            others
-        });
+        let neighbors = self
+            .neighbors
+            .entry((client_group, home))
+            .or_insert_with(|| {
+                let mut others = case.client_groups[client_group].at.clone();
+                others.retain(|&other| other != home);
+                others.sort_by_key(|&other| case.distance_key(home, other));
+                others
+            });
 
         neighbors
             .iter()
             .copied()
-            .find(|&other| Some(other) != avoided)
+            .find(|&other| Some(other) != exclude)
             .unwrap_or(home)
     }
 
     /// Notes the latency of an answered read, if its clients hedge after a quantile.
     fn record_latency(&mut self, context: &Context, read: &Operation) {
-        let population = read.client.population;
-        if let Some(hedge) = context.trial.case.populations[population].hedge
+        let client_group = read.client.group;
+        if let Some(hedge) = context.trial.case.client_groups[client_group].hedge
             && matches!(hedge.after, HedgeAfter::Quantile(_))
         {
-            let latency = context.now().since(read.invoked);
+            let latency = context.now().since(read.started_at);
             let weight = context.trial.stratum_size(read.namespace, read.key);
             self.latencies
-                .record((population, read.location), latency, weight);
+                .record((client_group, read.location), latency, weight);
         }
     }
 }
@@ -98,7 +104,7 @@ impl Clients {
     #[inline]
     pub(super) fn has_timers(&self, case: &Case, operation: &Operation) -> bool {
         let client = operation.client;
-        self.timers.is_used && case.populations[client.population].has_timer_for(client.kind)
+        self.timers.is_enabled && case.client_groups[client.group].has_timer_for(client.kind)
     }
 
     /// The record of an operation with timers. Its RPCs keep it alive, because they can outlast the
@@ -121,15 +127,15 @@ impl Clients {
         self.timers.next_number = id.number.wrapping_add(1);
         self.requests[id.request].timer = Some(AttemptTimer {
             original: self.ops.insert(*operation),
-            number: id.number,
+            generation: id.number,
         });
 
-        let population = &context.trial.case.populations[operation.client.population];
-        if let Some(timeout) = population.timeout {
-            context.after(timeout, priority::READ_BEGINS, ClientEvent::Timeout(id));
+        let client_group = &context.trial.case.client_groups[operation.client.group];
+        if let Some(timeout) = client_group.timeout {
+            context.schedule_after(timeout, priority::READ_STARTS, ClientEvent::Timeout(id));
         }
         if operation.client.kind == OpKind::Read
-            && let Some(hedge) = population.hedge
+            && let Some(hedge) = client_group.hedge
         {
             self.timers
                 .schedule_hedge(context, id, operation, hedge.after);
@@ -148,7 +154,7 @@ impl Clients {
     /// The timer of an event; `None` if its attempt has ended.
     fn running_timer(&self, id: TimerId) -> Option<AttemptTimer> {
         let timer = self.requests.get(id.request)?.timer;
-        timer.filter(|timer| timer.number == id.number)
+        timer.filter(|timer| timer.generation == id.number)
     }
 
     /// Decides what a client with timers makes of a response. Returns it as the response to the
@@ -166,7 +172,7 @@ impl Clients {
             return None;
         }
 
-        let has_failed = response.snapshot.failure.is_some();
+        let has_failed = response.result.failure.is_some();
         let kind = rpc.client.kind;
         record.rpc_mut(rpc.rng_stream).is_awaited = false;
         if has_failed && record.count_awaited() > 0 {
@@ -182,9 +188,9 @@ impl Clients {
             self.timers.record_latency(context, &original);
         }
         if rpc.rng_stream != original.rng_stream {
-            context.note(original.namespace, original.key, || StepKind::HedgeWon {
-                trace_id: RequestTrace::new(original.rng_stream),
-                copy: RequestTrace::new(rpc.rng_stream),
+            context.record_step(original.namespace, original.key, || StepKind::HedgeWon {
+                trace_id: TraceId::new(original.rng_stream),
+                copy: TraceId::new(rpc.rng_stream),
             });
         }
         let operation = Operation {
@@ -206,7 +212,7 @@ impl Clients {
         operation: &Operation,
         leg: Leg,
     ) -> Result<Option<Duration>, Dropped> {
-        let Some(record) = self.requests.of(operation) else {
+        let Some(record) = self.requests.for_operation(operation) else {
             return Ok(None);
         };
         let timer = match record.timer {
@@ -215,12 +221,12 @@ impl Clients {
         };
 
         let home = self.ops[timer.original].location;
-        let (ends, nth) = match leg {
+        let (endpoints, nth) = match leg {
             Leg::Request => (Endpoints::new(home, operation.location), 0),
             _ => (Endpoints::new(operation.location, home), 1),
         };
-        let stream = Purpose::Hedge.nth(operation.rng_stream, nth);
-        context.client_message_delay(operation.namespace, leg, ends, stream)
+        let stream = StreamLabel::Hedge.nth(operation.rng_stream, nth);
+        context.client_message_delay(operation.namespace, leg, endpoints, stream)
     }
 }
 
@@ -230,7 +236,7 @@ impl ClientHandler<'_, '_> {
         if self.clients.running_timer(id).is_some()
             && let Some(original) = self.clients.stop_timers(id.request)
         {
-            self.act_on(&Response::failed(
+            self.handle_response(&Response::failed(
                 original,
                 Failure::TimedOut,
                 self.context.now(),
@@ -239,17 +245,20 @@ impl ClientHandler<'_, '_> {
     }
 
     /// Sends a hedged copy of a read, unless the read has ended.
-    pub(super) fn hedge(&mut self, id: TimerId) {
+    pub(super) fn send_hedge(&mut self, id: TimerId) {
         let Some(timer) = self.clients.running_timer(id) else {
             return;
         };
         let case = self.context.trial.case;
         let original = self.clients.ops[timer.original];
 
-        let avoided = self.clients.redirected_to(self.context, &original);
+        let redirect_target = self.clients.redirected_to(self.context, &original);
         let copy = Operation {
-            location: self.clients.timers.hedge_target(case, &original, avoided),
-            rng_stream: Purpose::Hedge.nth(original.rng_stream, 0),
+            location: self
+                .clients
+                .timers
+                .hedge_target(case, &original, redirect_target),
+            rng_stream: StreamLabel::Hedge.nth(original.rng_stream, 0),
             ..original
         };
 
@@ -258,8 +267,8 @@ impl ClientHandler<'_, '_> {
 
         if original.client.measured {
             let weight = self.operations().weight(&original);
-            let tally = &mut self.meters[original.namespace].tally;
-            tally.count_hedge(
+            let counters = &mut self.meters[original.namespace].counters;
+            counters.count_hedge(
                 original.location,
                 original.client.kind,
                 self.context.now(),
@@ -267,9 +276,9 @@ impl ClientHandler<'_, '_> {
             );
         }
         self.context
-            .note(original.namespace, original.key, || StepKind::Hedged {
-                trace_id: RequestTrace::new(original.rng_stream),
-                copy: RequestTrace::new(copy.rng_stream),
+            .record_step(original.namespace, original.key, || StepKind::Hedged {
+                trace_id: TraceId::new(original.rng_stream),
+                copy: TraceId::new(copy.rng_stream),
                 from: original.location,
                 to: copy.location,
             });

@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::math::pow;
 use edgelag_base::{Duration, array};
-use edgelag_stats::{Portion, Resolution};
+use edgelag_stats::{EvenSplit, Resolution};
 
-use super::even::Divisible;
+use super::smoothing::Divisible;
 use super::{Merge, merge_fields};
 
 /// How many of some observations have a property, such as stale reads among all reads.
@@ -26,14 +26,14 @@ impl Fraction {
     /// Counts one observation.
     #[inline]
     pub fn count(&mut self, hit: bool) {
-        self.count_times(hit, 1);
+        self.count_weighted(hit, 1);
     }
 
     /// Counts an observation several times.
     #[inline]
-    pub(crate) fn count_times(&mut self, hit: bool, times: u64) {
-        self.hits += u64::from(hit) * times;
-        self.of += times;
+    pub(crate) fn count_weighted(&mut self, hit: bool, weight: u64) {
+        self.hits += u64::from(hit) * weight;
+        self.of += weight;
     }
 
     /// The hits and the total, in the order in which estimates of shares take them.
@@ -43,10 +43,10 @@ impl Fraction {
 }
 
 impl Divisible for Fraction {
-    fn portion(&self, portion: Portion) -> Fraction {
+    fn portion(&self, split: EvenSplit) -> Fraction {
         Fraction {
-            hits: portion.of(self.hits),
-            of: portion.of(self.of),
+            hits: split.split_count(self.hits),
+            of: split.split_count(self.of),
         }
     }
 }
@@ -87,13 +87,13 @@ impl AgeBins {
     /// The index of the bin that contains an age.
     #[inline]
     pub(crate) fn bin(age: Duration) -> usize {
-        AGE_BOUNDS.bin_of(age.as_nanos())
+        AGE_BOUNDS.bin_index(age.as_nanos())
     }
 
     /// Counts an observation of this age.
     #[inline]
     pub(crate) fn count(&mut self, age: Duration, hit: bool, weight: u64) {
-        self.bins[AgeBins::bin(age)].count_times(hit, weight);
+        self.bins[AgeBins::bin(age)].count_weighted(hit, weight);
     }
 
     /// The bins, each with the geometric mean of its bounds in seconds.
@@ -101,13 +101,13 @@ impl AgeBins {
         self.bins
             .iter()
             .enumerate()
-            .map(|(bin, &fraction)| (middle_age(bin as f64), fraction))
+            .map(|(bin, &fraction)| (midpoint_secs(bin as f64), fraction))
     }
 
     /// Like [`AgeBins::iter`] at half the resolution. Bin 0 stays alone; bins 1 and 2 are merged,
     /// then bins 3 and 4, and so on.
     pub fn pairs(&self) -> impl Iterator<Item = (f64, Fraction)> + '_ {
-        let first = (middle_age(0.0), self.bins[0]);
+        let first = (midpoint_secs(0.0), self.bins[0]);
 
         let pairs = self.bins[1..].chunks(2).enumerate().map(|(index, pair)| {
             let mut sum = Fraction::default();
@@ -115,8 +115,8 @@ impl AgeBins {
                 sum.merge(bin);
             }
 
-            let earlier_bin = 2 * index + 1;
-            (middle_age(earlier_bin as f64 + 0.5), sum)
+            let lower_bin = 2 * index + 1;
+            (midpoint_secs(lower_bin as f64 + 0.5), sum)
         });
 
         std::iter::once(first).chain(pairs)
@@ -124,7 +124,7 @@ impl AgeBins {
 }
 
 /// The geometric middle of an age bin in seconds. A fractional index lies between two bins.
-fn middle_age(bin: f64) -> f64 {
+fn midpoint_secs(bin: f64) -> f64 {
     1e-3 * pow(10.0, (bin - 0.5) / AGE_BINS_PER_DECADE)
 }
 
@@ -160,14 +160,14 @@ static STEP_BOUNDS: LazyLock<BinBounds> = LazyLock::new(|| {
 
 impl LogHistogram {
     /// Counts a duration several times.
-    pub fn record_times(&mut self, span: Duration, times: u64) {
+    pub fn record_times(&mut self, duration: Duration, count: u64) {
         let last_step = STEP_BOUNDS.bounds.len() - 1;
-        let step = STEP_BOUNDS.bin_of(span.as_nanos()).min(last_step);
+        let step = STEP_BOUNDS.bin_index(duration.as_nanos()).min(last_step);
 
         if step >= self.counts.len() {
             self.counts.resize(step + 1, 0);
         }
-        self.counts[step] += times;
+        self.counts[step] += count;
     }
 
     /// The number of recorded durations.
@@ -214,7 +214,7 @@ struct BinBounds {
 impl BinBounds {
     fn new(bounds: Vec<u64>) -> BinBounds {
         let bounds_below_quarter = std::array::from_fn(|quarter| {
-            let start = start_of_quarter(quarter);
+            let start = quarter_start(quarter);
             bounds.partition_point(|&bound| bound < start) as u8
         });
 
@@ -226,26 +226,26 @@ impl BinBounds {
 
     /// The index of the bin of a number, which is the number of bounds below it.
     #[inline]
-    fn bin_of(&self, number: u64) -> usize {
-        let below = usize::from(self.bounds_below_quarter[quarter_of(number)]);
+    fn bin_index(&self, value: u64) -> usize {
+        let below = usize::from(self.bounds_below_quarter[quarter_index(value)]);
 
         // Only the next bound can lie in the same quarter.
-        let passes_next = self.bounds.get(below).is_some_and(|&bound| bound < number);
-        below + usize::from(passes_next)
+        let exceeds_next = self.bounds.get(below).is_some_and(|&bound| bound < value);
+        below + usize::from(exceeds_next)
     }
 }
 
 /// The index of the quarter that contains a number: its octave, then the two bits after its highest
 /// one. Numbers below 4 have no such bits, and share the quarters of 4 to 7.
 #[inline]
-fn quarter_of(number: u64) -> usize {
-    let octave = (number | 4).ilog2();
-    let quarter_in_octave = (number >> (octave - 2)) % 4;
+fn quarter_index(value: u64) -> usize {
+    let octave = (value | 4).ilog2();
+    let quarter_in_octave = (value >> (octave - 2)) % 4;
     4 * octave as usize + quarter_in_octave as usize
 }
 
 /// The smallest number of a quarter, from the octave of 4 on.
-fn start_of_quarter(quarter: usize) -> u64 {
+fn quarter_start(quarter: usize) -> u64 {
     let octave = quarter / 4;
     let highest_three_bits = 4 + quarter as u64 % 4;
     highest_three_bits << octave.saturating_sub(2)
@@ -258,7 +258,7 @@ mod tests {
 
     /// A fine histogram gives the same count at each step.
     #[test]
-    fn the_logarithmic_histogram_agrees_with_a_fine_histogram() {
+    fn cumulative_counts_match_fine_histogram() {
         let mut values = Vec::new();
         for bits in 0..50 {
             let power: u64 = 1 << bits;
@@ -288,7 +288,7 @@ mod tests {
 
     /// By hand: bins 1 and 2 contain the ages from 1 ms to 10^(1/4) ms.
     #[test]
-    fn a_pair_of_bins_has_the_counts_of_both() {
+    fn pairs_sum_adjacent_bins() {
         let mut bins = AgeBins::default();
         for micros in [500, 1_100, 1_400, 2_000] {
             bins.count(Duration::from_nanos(micros * 1_000), micros > 1_200, 1);
@@ -300,25 +300,25 @@ mod tests {
         assert_eq!(pairs[2], Fraction { hits: 1, of: 1 });
         assert!((ages[1] / 1e-3 - 10_f64.powf(0.125)).abs() < 1e-9);
 
-        let in_pairs: u64 = pairs.iter().map(|pair| pair.of).sum();
-        let in_bins: u64 = bins.iter().map(|(_, bin)| bin.of).sum();
-        assert_eq!(in_pairs, in_bins);
+        let pair_total: u64 = pairs.iter().map(|pair| pair.of).sum();
+        let bin_total: u64 = bins.iter().map(|(_, bin)| bin.of).sum();
+        assert_eq!(pair_total, bin_total);
     }
 
     /// Compares the fast lookup with a search over all bounds: at, before and after each bound, and
     /// at the ends of the range.
     #[test]
-    fn the_bin_lookup_agrees_with_a_search_over_all_bounds() {
+    fn bin_lookup_matches_binary_search() {
         for table in [&*AGE_BOUNDS, &*STEP_BOUNDS] {
-            let mut numbers = vec![0, 3, u64::MAX];
-            numbers.extend((0..63).map(|bits| 1 << bits));
+            let mut values = vec![0, 3, u64::MAX];
+            values.extend((0..63).map(|bits| 1 << bits));
             for &bound in &table.bounds {
-                numbers.extend([bound - 1, bound, bound + 1]);
+                values.extend([bound - 1, bound, bound + 1]);
             }
 
-            for number in numbers {
-                let expected = table.bounds.partition_point(|&bound| bound < number);
-                assert_eq!(table.bin_of(number), expected, "{number}");
+            for value in values {
+                let expected = table.bounds.partition_point(|&bound| bound < value);
+                assert_eq!(table.bin_index(value), expected, "{value}");
             }
         }
     }

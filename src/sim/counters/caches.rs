@@ -17,7 +17,7 @@ pub(crate) enum TierOutcome {
 
 /// Requests that reached a tier of caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct TierTally {
+pub struct TierCounters {
     /// All requests, including misses.
     pub requests: u64,
     /// Requests answered from a cache entry.
@@ -26,13 +26,13 @@ pub struct TierTally {
     pub coalesced: u64,
 }
 
-merge_fields!(TierTally {
+merge_fields!(TierCounters {
     requests,
     hits,
     coalesced
 });
 
-impl TierTally {
+impl TierCounters {
     /// Counts a measured request.
     #[inline]
     pub(crate) fn count(&mut self, outcome: TierOutcome, weight: u64) {
@@ -44,7 +44,7 @@ impl TierTally {
 
 /// Counts of one namespace in the limited caches of one tier at one location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct BoundedCacheTally {
+pub struct BoundedCacheCounters {
     /// Bytes requested by measured requests, counted at the requesting location.
     pub asked_bytes: u128,
     /// The part of `asked_bytes` that was served from cache entries.
@@ -57,7 +57,7 @@ pub struct BoundedCacheTally {
     pub bytes: u128,
 }
 
-merge_fields!(BoundedCacheTally {
+merge_fields!(BoundedCacheCounters {
     asked_bytes,
     hit_bytes,
     evictions,
@@ -65,7 +65,7 @@ merge_fields!(BoundedCacheTally {
     bytes
 });
 
-impl BoundedCacheTally {
+impl BoundedCacheCounters {
     /// Counts a measured request for this many bytes.
     pub(crate) fn count(&mut self, bytes: u64, is_hit: bool, weight: u64) {
         self.asked_bytes += weighted(bytes, weight);

@@ -13,11 +13,11 @@ use super::{Merge, Segmentable, Segmented, WeightSums, merge_fields};
 /// The measured flows of one client: those that began in the measured time. Each is followed to its
 /// end.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct FlowTally {
+pub struct FlowCounters {
     /// By the location at which they began.
     pub locations: Vec<FlowOutcomes>,
     /// In the order of the steps.
-    pub steps: Vec<StepTally>,
+    pub steps: Vec<StepCounters>,
     /// The time of successful flows in nanoseconds, from their arrival to the end of their last
     /// step.
     pub time: Histogram,
@@ -29,7 +29,7 @@ pub struct FlowTally {
     pub weights: WeightSums,
 }
 
-merge_fields!(FlowTally {
+merge_fields!(FlowCounters {
     locations,
     steps,
     time,
@@ -51,39 +51,42 @@ merge_fields!(FlowOutcomes { succeeded, failed });
 
 impl FlowOutcomes {
     /// The number of failed flows, for any cause.
-    pub fn all_failed(&self) -> u64 {
+    pub fn total_failed(&self) -> u64 {
         self.failed.iter().sum()
     }
 
     /// The number of flows.
     pub fn count(&self) -> u64 {
-        self.succeeded + self.all_failed()
+        self.succeeded + self.total_failed()
     }
 }
 
 /// What happened to flows at one of their steps.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct StepTally {
+pub struct StepCounters {
     /// Flows that failed at this step, in the order of [`FlowFailure::ALL`].
     pub failed: [u64; FlowFailure::ALL.len()],
 }
 
-merge_fields!(StepTally { failed });
+merge_fields!(StepCounters { failed });
 
-impl FlowTally {
+impl FlowCounters {
     /// An empty tally for each flow of a case.
-    pub fn per_flow(case: &Case, grid: &Arc<TimeGrid>) -> Vec<Segmented<FlowTally>> {
-        let tally_of = |flow: &Flow| {
-            Segmented::new(FlowTally::new(case.locations.len(), flow.steps.len()), grid)
+    pub fn per_flow(case: &Case, grid: &Arc<TimeGrid>) -> Vec<Segmented<FlowCounters>> {
+        let counters_for = |flow: &Flow| {
+            Segmented::new(
+                FlowCounters::new(case.locations.len(), flow.steps.len()),
+                grid,
+            )
         };
-        case.flows.iter().map(tally_of).collect()
+        case.flows.iter().map(counters_for).collect()
     }
 
     /// Creates an empty tally for these numbers of locations and steps.
-    pub fn new(location_count: usize, step_count: usize) -> FlowTally {
-        FlowTally {
+    pub fn new(location_count: usize, step_count: usize) -> FlowCounters {
+        FlowCounters {
             locations: vec![FlowOutcomes::default(); location_count],
-            steps: vec![StepTally::default(); step_count],
+            steps: vec![StepCounters::default(); step_count],
             time: Histogram::new(Resolution::Fine),
             retries: Vec::new(),
             fallbacks: 0,
@@ -95,7 +98,7 @@ impl FlowTally {
     pub(crate) fn count_success(
         &mut self,
         location: LocationIx,
-        time: Duration,
+        duration: Duration,
         retries: usize,
         weight: u64,
     ) {
@@ -104,7 +107,7 @@ impl FlowTally {
         }
 
         self.locations[location].succeeded += weight;
-        self.time.record_times(time.as_nanos(), weight);
+        self.time.record_times(duration.as_nanos(), weight);
 
         if self.retries.len() <= retries {
             self.retries.resize(retries + 1, 0);
@@ -113,7 +116,7 @@ impl FlowTally {
     }
 
     /// Counts a flow that began at `location` and failed at the step with this position.
-    pub(crate) fn count_failed(
+    pub(crate) fn count_failure(
         &mut self,
         location: LocationIx,
         step: usize,
@@ -126,23 +129,23 @@ impl FlowTally {
 
     /// The outcomes at all locations together.
     pub fn outcomes(&self) -> FlowOutcomes {
-        let mut all = FlowOutcomes::default();
+        let mut total = FlowOutcomes::default();
         for location in &self.locations {
-            all.merge(location);
+            total.merge(location);
         }
-        all
+        total
     }
 
     /// Whether `other` has the same dimensions, so that both tallies can be combined.
-    pub(super) fn is_compatible_with(&self, other: &FlowTally) -> bool {
+    pub(super) fn is_compatible_with(&self, other: &FlowCounters) -> bool {
         self.locations.len() == other.locations.len()
             && self.steps.len() == other.steps.len()
             && self.time.is_valid_for(Resolution::Fine)
     }
 }
 
-impl Segmentable for FlowTally {
-    fn blank(&self) -> FlowTally {
-        FlowTally::new(self.locations.len(), self.steps.len())
+impl Segmentable for FlowCounters {
+    fn blank(&self) -> FlowCounters {
+        FlowCounters::new(self.locations.len(), self.steps.len())
     }
 }

@@ -9,7 +9,7 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::Counts;
 
-use super::{EndedOperation, Merge, merge_fields};
+use super::{FinishedOperation, Merge, merge_fields};
 
 /// A successful request that takes longer than this has stalled, and counts toward downtime.
 pub const STALL_TIME: Duration = Duration::from_secs(1);
@@ -90,7 +90,7 @@ impl HealthSeries {
     pub(super) fn count_request(
         &mut self,
         bin: usize,
-        request: EndedOperation,
+        request: FinishedOperation,
         disruption: Option<Disruption>,
     ) {
         let series = match request.kind {
@@ -129,9 +129,9 @@ impl HealthSeries {
 impl RequestSeries {
     /// Returns the disrupted and total requests of several series in each of `bins`, divided by
     /// `weight`.
-    pub fn pooled_counts(all: &[&RequestSeries], bins: &[usize], weight: f64) -> Vec<Counts> {
+    pub fn pooled_counts(pool: &[&RequestSeries], bins: &[usize], weight: f64) -> Vec<Counts> {
         let mut counts = vec![Counts::default(); bins.len()];
-        for series in all.iter().filter(|series| !series.started.is_empty()) {
+        for series in pool.iter().filter(|series| !series.started.is_empty()) {
             for (sum, &bin) in counts.iter_mut().zip(bins) {
                 sum.events +=
                     series.disruptions.get(&bin).map_or(0, Disruption::requests) as f64 / weight;
@@ -146,13 +146,13 @@ impl RequestSeries {
         self.disruptions
             .range(bins)
             .map(|(_, &disruption)| disruption)
-            .reduce(Disruption::and)
+            .reduce(Disruption::combine)
     }
 
     fn add_disruption(&mut self, bin: usize, disruption: &Disruption) {
         self.disruptions
             .entry(bin)
-            .and_modify(|known| *known = known.and(*disruption))
+            .and_modify(|existing| *existing = existing.combine(*disruption))
             .or_insert(*disruption);
     }
 }
@@ -181,7 +181,7 @@ impl Disruption {
     }
 
     #[must_use]
-    pub fn and(self, other: Disruption) -> Disruption {
+    pub fn combine(self, other: Disruption) -> Disruption {
         Disruption {
             failed: self.failed + other.failed,
             stalled: self.stalled + other.stalled,

@@ -7,37 +7,37 @@ use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
 
 use super::{
-    AgeBins, CompletedRead, Fraction, LocationSlice, LogHistogram, Merge, RoutingTally,
-    SessionTally, StaleTimes, TierTally, merge_fields, weighted,
+    AgeBins, CompletedRead, Fraction, LocationSlice, LogHistogram, Merge, RoutingCounters,
+    SessionCounters, StaleTimes, TierCounters, merge_fields, weighted,
 };
-use crate::oracle::{Cause, Verdict};
+use crate::oracle::{Cause, ReadCheck};
 
 /// Reads that miss this many versions or more are counted together.
 const MAX_VERSIONS_BEHIND: usize = 100;
 
 /// Counts of operations and of their requests through the cache tiers.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct LocationTally {
+pub struct LocationCounters {
     /// In the order of [`OpKind::ALL`].
-    ops: [OpTally; OpKind::ALL.len()],
+    ops: [OpCounters; OpKind::ALL.len()],
     /// Requests to the first tier: the local caches, or else the edge caches.
-    pub first: TierTally,
+    pub first: TierCounters,
     /// How many of those requests any tier served.
     pub cache_hits: u64,
     /// Requests of local caches to the edge caches.
-    pub later_edge: TierTally,
+    pub later_edge: TierCounters,
     /// Requests to the upper cache.
-    pub upper: TierTally,
+    pub upper: TierCounters,
     /// Updates by clients of this location.
-    pub updates: UpdateTally,
+    pub updates: UpdateCounters,
     /// Reads forwarded to the replicas.
     pub origin_requests: u64,
     /// Bytes returned by these reads.
     pub origin_bytes: u128,
     /// Where these reads went, and how long they waited.
-    pub routing: RoutingTally,
+    pub routing: RoutingCounters,
     /// Operations of users with sessions.
-    pub sessions: SessionTally,
+    pub sessions: SessionCounters,
     /// Stale reads by cause, in the order of [`Cause::ALL`].
     pub causes: [u64; Cause::ALL.len()],
     /// For each of these causes, the greatest age of such a read, in nanoseconds.
@@ -58,26 +58,26 @@ pub struct LocationTally {
     pub timeline: Vec<LocationSlice>,
 }
 
-impl Default for LocationTally {
-    fn default() -> LocationTally {
-        LocationTally::new(Resolution::Fine)
+impl Default for LocationCounters {
+    fn default() -> LocationCounters {
+        LocationCounters::new(Resolution::Fine)
     }
 }
 
-impl LocationTally {
+impl LocationCounters {
     /// Creates empty counts with latencies at this resolution.
-    pub(crate) fn new(resolution: Resolution) -> LocationTally {
-        LocationTally {
-            ops: std::array::from_fn(|_| OpTally::new(resolution)),
-            later_edge: TierTally::default(),
-            first: TierTally::default(),
+    pub(crate) fn new(resolution: Resolution) -> LocationCounters {
+        LocationCounters {
+            ops: std::array::from_fn(|_| OpCounters::new(resolution)),
+            later_edge: TierCounters::default(),
+            first: TierCounters::default(),
             cache_hits: 0,
-            upper: TierTally::default(),
-            updates: UpdateTally::default(),
+            upper: TierCounters::default(),
+            updates: UpdateCounters::default(),
             origin_requests: 0,
             origin_bytes: 0,
-            routing: RoutingTally::default(),
-            sessions: SessionTally::default(),
+            routing: RoutingCounters::default(),
+            sessions: SessionCounters::default(),
             causes: [0; Cause::ALL.len()],
             max_overdue_by_cause: [0; Cause::ALL.len()],
             by_missed_versions: Vec::new(),
@@ -90,12 +90,12 @@ impl LocationTally {
     }
 
     /// The operations of one kind.
-    pub fn op(&self, kind: OpKind) -> &OpTally {
+    pub fn op(&self, kind: OpKind) -> &OpCounters {
         &self.ops[kind as usize]
     }
 
     #[inline]
-    pub(super) fn op_mut(&mut self, kind: OpKind) -> &mut OpTally {
+    pub(super) fn op_mut(&mut self, kind: OpKind) -> &mut OpCounters {
         &mut self.ops[kind as usize]
     }
 
@@ -128,9 +128,10 @@ impl LocationTally {
         if let Some(latency) = read.latency {
             op.count_response(latency, read.weight);
         }
-        op.checked.count(read.verdict, read.invoked, read.weight);
+        op.checked
+            .count(read.check, read.attempt_started_at, read.weight);
 
-        if let Some(outcome) = read.first_outcome() {
+        if let Some(outcome) = read.first_tier_outcome() {
             self.first.count(outcome, read.weight);
             self.cache_hits += u64::from(read.is_from_cache) * read.weight;
         }
@@ -139,30 +140,29 @@ impl LocationTally {
         if read.kind != OpKind::Read {
             return;
         }
-        if let Some(age) = read.verdict.time_since_last_commit(read.invoked) {
-            self.by_age
-                .count(age, !read.verdict.is_stale(), read.weight);
+        if let Some(age) = read.check.time_since_last_commit(read.attempt_started_at) {
+            self.by_age.count(age, !read.check.is_stale(), read.weight);
         }
         if let Some(cause) = read.cause {
-            self.count_stale_read(read.verdict, cause, read.invoked, read.weight);
+            self.count_stale_read(read.check, cause, read.attempt_started_at, read.weight);
         }
     }
 
     /// Counts why and by how much a read was stale.
     pub(super) fn count_stale_read(
         &mut self,
-        verdict: Verdict,
+        check: ReadCheck,
         cause: Cause,
-        invoked: Time,
+        started_at: Time,
         weight: u64,
     ) {
         self.causes[cause as usize] += weight;
-        let overdue = verdict.overdue(invoked);
-        self.overdue.record_times(overdue, weight);
-        let longest = &mut self.max_overdue_by_cause[cause as usize];
-        *longest = overdue.as_nanos().max(*longest);
+        let stale_by = check.stale_by(started_at);
+        self.overdue.record_times(stale_by, weight);
+        let max_stale_by = &mut self.max_overdue_by_cause[cause as usize];
+        *max_stale_by = stale_by.as_nanos().max(*max_stale_by);
 
-        let missed = (verdict.behind as usize).min(MAX_VERSIONS_BEHIND);
+        let missed = (check.behind as usize).min(MAX_VERSIONS_BEHIND);
         if missed >= self.by_missed_versions.len() {
             self.by_missed_versions.resize(missed + 1, 0);
         }
@@ -173,20 +173,20 @@ impl LocationTally {
     /// commit.
     pub(crate) fn count_probe(
         &mut self,
-        delay: usize,
+        delay_index: usize,
         origin: ProbeOrigin,
         is_fresh: bool,
         weight: u64,
     ) {
-        if delay >= self.probes.len() {
-            self.probes.resize(delay + 1, Default::default());
+        if delay_index >= self.probes.len() {
+            self.probes.resize(delay_index + 1, Default::default());
         }
-        self.probes[delay][origin as usize].count_times(is_fresh, weight);
+        self.probes[delay_index][origin as usize].count_weighted(is_fresh, weight);
     }
 
     /// Ends a trial: records the counted immediate responses as latencies of 0, both here and in
     /// the `totals` over all locations.
-    pub(super) fn finish(&mut self, totals: &mut LocationTally) {
+    pub(super) fn finish(&mut self, totals: &mut LocationCounters) {
         for (op, total) in self.ops.iter_mut().zip(&mut totals.ops) {
             let immediate = std::mem::take(&mut op.immediate);
             op.latency.record_times(0, immediate);
@@ -196,9 +196,9 @@ impl LocationTally {
 
     /// Adds the counts of another tally, but not its latencies and its stale times. This builds the
     /// totals over all locations, which record those two separately.
-    pub(crate) fn add_counts(&mut self, other: &LocationTally) {
+    pub(crate) fn add_counts(&mut self, other: &LocationCounters) {
         // Without `..`, a new count does not compile until it is added here.
-        let LocationTally {
+        let LocationCounters {
             ops,
             first,
             cache_hits,
@@ -220,7 +220,7 @@ impl LocationTally {
         } = other;
 
         for (op, other) in self.ops.iter_mut().zip(ops) {
-            let OpTally {
+            let OpCounters {
                 checked,
                 retries,
                 hedges,
@@ -244,12 +244,12 @@ impl LocationTally {
         self.routing.merge(routing);
         self.sessions.merge(sessions);
         self.causes.merge(causes);
-        for (own, &other) in self
+        for (max_stale_by, &other) in self
             .max_overdue_by_cause
             .iter_mut()
             .zip(max_overdue_by_cause)
         {
-            *own = other.max(*own);
+            *max_stale_by = other.max(*max_stale_by);
         }
         self.by_missed_versions.merge(by_missed_versions);
         self.overdue.merge(overdue);
@@ -271,8 +271,8 @@ impl LocationTally {
     }
 }
 
-impl Merge for LocationTally {
-    fn merge(&mut self, other: &LocationTally) {
+impl Merge for LocationCounters {
+    fn merge(&mut self, other: &LocationCounters) {
         self.add_counts(other);
 
         for (op, other) in self.ops.iter_mut().zip(&other.ops) {
@@ -304,7 +304,7 @@ impl ProbeOrigin {
 
 /// Results of the operations of one kind.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct OpTally {
+pub struct OpCounters {
     /// Time from the intended start to the response in nanoseconds. Immediate responses are added
     /// at the end of a trial.
     pub latency: Histogram,
@@ -318,14 +318,14 @@ pub struct OpTally {
     /// Failed operations, in the order of [`Failure::ALL`].
     pub failed: [u64; Failure::ALL.len()],
     /// Verdicts on the reads of the operations.
-    pub checked: VerdictTally,
+    pub checked: ReadCheckCounters,
 }
 
-impl OpTally {
-    fn new(resolution: Resolution) -> OpTally {
-        OpTally {
+impl OpCounters {
+    fn new(resolution: Resolution) -> OpCounters {
+        OpCounters {
             latency: Histogram::new(resolution),
-            ..OpTally::default()
+            ..OpCounters::default()
         }
     }
 
@@ -346,7 +346,7 @@ impl OpTally {
 
 /// Reads compared with the actual commits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct VerdictTally {
+pub struct ReadCheckCounters {
     /// All reads, fresh or not.
     pub reads: u64,
     /// Reads that missed a version which had committed before they began.
@@ -361,9 +361,9 @@ pub struct VerdictTally {
     pub max_overdue: u64,
 }
 
-impl Merge for VerdictTally {
-    fn merge(&mut self, other: &VerdictTally) {
-        let VerdictTally {
+impl Merge for ReadCheckCounters {
+    fn merge(&mut self, other: &ReadCheckCounters) {
+        let ReadCheckCounters {
             reads,
             stale,
             ahead,
@@ -381,26 +381,26 @@ impl Merge for VerdictTally {
     }
 }
 
-impl VerdictTally {
+impl ReadCheckCounters {
     #[inline]
-    pub(super) fn count(&mut self, verdict: Verdict, invoked: Time, weight: u64) {
+    pub(super) fn count(&mut self, check: ReadCheck, started_at: Time, weight: u64) {
         self.reads += weight;
-        self.ahead += u64::from(verdict.ahead) * weight;
+        self.ahead += u64::from(check.ahead) * weight;
 
-        if verdict.is_stale() {
+        if check.is_stale() {
             self.stale += weight;
-            self.behind += weighted(u64::from(verdict.behind), weight);
+            self.behind += weighted(u64::from(check.behind), weight);
 
-            let overdue = verdict.overdue(invoked).as_nanos();
-            self.overdue += weighted(overdue, weight);
-            self.max_overdue = self.max_overdue.max(overdue);
+            let stale_by = check.stale_by(started_at).as_nanos();
+            self.overdue += weighted(stale_by, weight);
+            self.max_overdue = self.max_overdue.max(stale_by);
         }
     }
 }
 
 /// Committed updates, and their conflicts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct UpdateTally {
+pub struct UpdateCounters {
     /// All committed updates, with or without a conflict.
     pub committed: u64,
     /// Updates built on an outdated version.
@@ -409,7 +409,7 @@ pub struct UpdateTally {
     pub overwritten: u64,
 }
 
-merge_fields!(UpdateTally {
+merge_fields!(UpdateCounters {
     committed,
     blind,
     overwritten

@@ -15,10 +15,10 @@
 
 mod bins;
 mod caches;
-mod even;
 mod flows;
 mod health;
 mod responses;
+mod smoothing;
 
 mod location;
 mod merge;
@@ -38,37 +38,37 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::{LocationIx, Time};
-use edgelag_model::case::UnknownQueue;
+use edgelag_model::case::UnmodeledQueue;
 
 pub use bins::{AgeBins, Fraction, LogHistogram};
 pub(crate) use caches::TierOutcome;
-pub use caches::{BoundedCacheTally, TierTally};
-pub use flows::{FlowOutcomes, FlowTally, StepTally};
+pub use caches::{BoundedCacheCounters, TierCounters};
+pub use flows::{FlowCounters, FlowOutcomes, StepCounters};
 pub use health::{Disruption, HealthBin, HealthSeries, RequestSeries, STALL_TIME};
-pub use location::{LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
+pub use location::{LocationCounters, OpCounters, ProbeOrigin, ReadCheckCounters, UpdateCounters};
 pub use merge::Merge;
 use merge::merge_fields;
-pub use namespace::{FurtherUnits, NamespaceTally};
-pub(crate) use operation::{CompletedRead, EndedOperation};
-pub use responses::SiblingTally;
-pub use routing::RoutingTally;
+pub use namespace::{ExtraUnits, NamespaceCounters};
+pub(crate) use operation::{CompletedRead, FinishedOperation};
+pub use responses::SiblingCounters;
+pub use routing::RoutingCounters;
 pub use segmented::{Segmentable, Segmented};
-pub use sessions::{GuaranteeTally, SessionTally};
+pub use sessions::{GuaranteeCounters, SessionCounters};
 pub use spread::{SpreadSample, SpreadWrite};
 pub(crate) use station::LoadWeight;
-pub use station::{LoadBin, StationTally};
+pub use station::{LoadBin, StationCounters};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
-pub use visibility::{StaleTimes, Thresholds, WeightSums};
+pub use visibility::{StaleTimes, TimeToVisibility, WeightSums};
 
 /// All measurements of one trial.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Observations {
+pub struct TrialResult {
     /// Per namespace, in the order of the case.
-    pub namespaces: Vec<Segmented<NamespaceTally>>,
+    pub namespaces: Vec<Segmented<NamespaceCounters>>,
     /// Per flow, in the order of the case. Nothing is counted for those that are not reported.
-    pub flows: Vec<Segmented<FlowTally>>,
+    pub flows: Vec<Segmented<FlowCounters>>,
     /// Per station, in the order of the case.
-    pub stations: Vec<Segmented<StationTally>>,
+    pub stations: Vec<Segmented<StationCounters>>,
     /// Per location: bytes of values sent to other locations and to clients in the measured time.
     /// Empty without stations and links.
     pub egress: Vec<Segmented<u128>>,
@@ -86,10 +86,10 @@ pub struct Observations {
     /// The servers whose overload stopped the trial, which has then measured nothing.
     pub stopped_by: Option<String>,
     /// The queue that a sample can't reproduce.
-    pub unknown_queue: Option<UnknownQueue>,
+    pub unknown_queue: Option<UnmodeledQueue>,
 }
 
-impl Observations {
+impl TrialResult {
     /// The measurements in the format of `postcard`.
     ///
     /// This function exists for speed. If callers used `postcard` themselves, its generic code
@@ -103,23 +103,23 @@ impl Observations {
         postcard::to_stdvec(self).expect("counts can be written into memory")
     }
 
-    /// Reads what [`Observations::to_bytes`] has written; `None` if the bytes are invalid.
-    pub fn from_bytes(bytes: &[u8]) -> Option<Observations> {
+    /// Reads what [`TrialResult::to_bytes`] has written; `None` if the bytes are invalid.
+    pub fn from_bytes(bytes: &[u8]) -> Option<TrialResult> {
         postcard::from_bytes(bytes).ok()
     }
 
     /// Whether these measurements have the same dimensions as `other`, so that both can be
     /// combined. `fault_count` is the number of faults in their case.
-    pub fn is_compatible_with(&self, other: &Observations, fault_count: usize) -> bool {
+    pub fn is_compatible_with(&self, other: &TrialResult, fault_count: usize) -> bool {
         all_match(
             &self.namespaces,
             &other.namespaces,
-            NamespaceTally::is_compatible_with,
+            NamespaceCounters::is_compatible_with,
         ) && all_match(
             &self.stations,
             &other.stations,
-            StationTally::is_compatible_with,
-        ) && all_match(&self.flows, &other.flows, FlowTally::is_compatible_with)
+            StationCounters::is_compatible_with,
+        ) && all_match(&self.flows, &other.flows, FlowCounters::is_compatible_with)
             && all_match(&self.egress, &other.egress, |_, _| true)
             && self.exposure.matches(&other.exposure, |_, _| true)
             && self
@@ -130,8 +130,8 @@ impl Observations {
 
     /// Adds the measurements of another part of the same trial. All parts have the same fault
     /// periods, so `faults` stays as it is.
-    pub fn add_part(&mut self, part: &Observations) {
-        let Observations {
+    pub fn merge_partition(&mut self, partition: &TrialResult) {
+        let TrialResult {
             namespaces,
             flows,
             stations,
@@ -142,7 +142,7 @@ impl Observations {
             faults: _,
             stopped_by: _,
             unknown_queue: _,
-        } = part;
+        } = partition;
 
         self.fingerprint = self.fingerprint.wrapping_add(*fingerprint);
         self.events += events;
@@ -158,9 +158,14 @@ impl Observations {
     ///
     /// # Panics
     /// If the timeline has fewer slices.
-    pub(crate) fn even_out(&mut self, slices: &Range<usize>, times: &Range<Time>, draw: u64) {
+    pub(crate) fn even_out(
+        &mut self,
+        slices: &Range<usize>,
+        times: &Range<Time>,
+        random_offset: u64,
+    ) {
         for namespace in &mut self.namespaces {
-            namespace.total.even_out(slices, draw);
+            namespace.total.even_out(slices, random_offset);
         }
         for station in &mut self.stations {
             station.even_out(times.clone());
@@ -170,19 +175,19 @@ impl Observations {
     /// Returns the measurements of some segments as if they were a whole trial, without time
     /// series.
     #[must_use]
-    pub fn restricted_to(&self, segments: &[usize]) -> Observations {
+    pub fn restricted_to(&self, segments: &[usize]) -> TrialResult {
         let mut namespaces = restrict_all(&self.namespaces, segments);
         for (part, whole) in namespaces.iter_mut().zip(&self.namespaces) {
             // Estimates need a location in every trial, even in those where it was idle.
-            for (position, counts) in whole.locations.iter().enumerate() {
+            for (index, counts) in whole.locations.iter().enumerate() {
                 if counts.is_some() {
-                    part.total.location(LocationIx::from_position(position));
+                    part.total.location(LocationIx::from_position(index));
                 }
             }
             part.total.stored_bytes = whole.stored_bytes;
         }
 
-        Observations {
+        TrialResult {
             namespaces,
             flows: restrict_all(&self.flows, segments),
             stations: restrict_all(&self.stations, segments),
@@ -196,19 +201,23 @@ impl Observations {
     }
 }
 
-fn restrict_all<T: Segmentable>(all: &[Segmented<T>], segments: &[usize]) -> Vec<Segmented<T>> {
-    all.iter()
+fn restrict_all<T: Segmentable>(
+    counters: &[Segmented<T>],
+    segments: &[usize],
+) -> Vec<Segmented<T>> {
+    counters
+        .iter()
         .map(|counts| counts.restricted_to(segments))
         .collect()
 }
 
 fn all_match<T: Segmentable>(
-    all: &[Segmented<T>],
+    counters: &[Segmented<T>],
     expected: &[Segmented<T>],
     is_compatible: fn(&T, &T) -> bool,
 ) -> bool {
-    all.len() == expected.len()
-        && all
+    counters.len() == expected.len()
+        && counters
             .iter()
             .zip(expected)
             .all(|(counts, expected)| counts.matches(expected, is_compatible))

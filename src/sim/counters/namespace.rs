@@ -9,28 +9,28 @@ use edgelag_model::case::SLICES;
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
 
-use super::even::even_out;
+use super::smoothing::even_out;
 use super::{
-    BoundedCacheTally, CompletedRead, EndedOperation, Fraction, HealthSeries, LocationSlice,
-    LocationTally, Segmentable, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline,
-    WeightSums, merge_fields,
+    BoundedCacheCounters, CompletedRead, FinishedOperation, Fraction, HealthSeries,
+    LocationCounters, LocationSlice, Segmentable, SiblingCounters, SpreadSample, SpreadWrite,
+    TimeToVisibility, Timeline, WeightSums, merge_fields,
 };
 use crate::oracle::KeptUpdates;
 
 /// All measurements of one namespace in one trial.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct NamespaceTally {
+pub struct NamespaceCounters {
     /// Totals over all locations, complete after the trial ends. Latencies have a finer
     /// resolution here than per location.
-    pub all: LocationTally,
+    pub all: LocationCounters,
     /// Per location of the case; `None` if it has neither clients nor probes.
-    pub locations: Vec<Option<Box<LocationTally>>>,
+    pub locations: Vec<Option<Box<LocationCounters>>>,
     /// Time by which stale reads were overdue, in nanoseconds.
     pub overdue: Histogram,
     /// Answered reads of clients that found no value, over all locations.
     pub not_found: u64,
     /// For sampled or isolated writes: the time after the commit from which a random read is fresh.
-    pub thresholds: Thresholds,
+    pub thresholds: TimeToVisibility,
     /// A few of the followed writes.
     pub spread: SpreadSample,
     pub followed_weights: WeightSums,
@@ -44,7 +44,7 @@ pub struct NamespaceTally {
     /// How many of `commits` were lost with a disk before any other replica had them.
     pub lost_writes: u64,
     /// Concurrent versions returned by reads (index 0) and by the gets of updates (index 1).
-    pub siblings: [SiblingTally; 2],
+    pub siblings: [SiblingCounters; 2],
     /// How many committed updates the newest values include. Updates during the warm-up count, too.
     pub updates_kept: KeptUpdates,
     /// Purges sent to edge caches after the warm-up, including lost ones.
@@ -55,7 +55,7 @@ pub struct NamespaceTally {
     /// Requests that timers sent to the replicas after the warm-up, including unanswered ones.
     pub polls: u128,
     /// Counts of caches with limited capacity, by tier and location; empty if there are none.
-    pub bounded_caches: [Vec<BoundedCacheTally>; 2],
+    pub bounded_caches: [Vec<BoundedCacheCounters>; 2],
     /// Bytes of values in responses to reads and gets of updates after the warm-up. Counted only if
     /// they have a price.
     ///
@@ -64,14 +64,14 @@ pub struct NamespaceTally {
     /// Bytes of values in answered writes. Counted only if there are prices.
     pub written_bytes: u128,
     /// The additional requests that are billed besides those of clients and caches.
-    pub further_units: FurtherUnits,
+    pub further_units: ExtraUnits,
     /// Bytes of all values at the start of the trial. Counted only if they have a price.
     pub stored_bytes: u128,
     /// Present if the case has incidents, and never in a segment.
     pub health: Option<Box<HealthSeries>>,
 }
 
-merge_fields!(NamespaceTally {
+merge_fields!(NamespaceCounters {
     all,
     locations,
     overdue,
@@ -105,7 +105,7 @@ merge_fields!(KeptUpdates {
 /// Billed units beyond one for each request. Some price lists bill a large value as several
 /// requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct FurtherUnits {
+pub struct ExtraUnits {
     /// Of reads that reached the replicas; also one for each poll of a follower.
     pub origin_requests: u128,
     /// Of writes and updates.
@@ -114,39 +114,40 @@ pub struct FurtherUnits {
     pub deletes: u128,
 }
 
-merge_fields!(FurtherUnits {
+merge_fields!(ExtraUnits {
     origin_requests,
     writes,
     deletes
 });
 
-impl NamespaceTally {
+impl NamespaceCounters {
     /// Creates empty counts for a trial up to `duration`. The locations `used` get their counts
     /// now, so that they are reported even if nothing happens there.
     pub fn new(
         location_count: usize,
-        used: impl Iterator<Item = LocationIx>,
+        active_locations: impl Iterator<Item = LocationIx>,
         duration: Time,
-    ) -> NamespaceTally {
+    ) -> NamespaceCounters {
         let mut locations = vec![None; location_count];
-        for location in used {
-            locations[location] = Some(new_location_tally(SLICES));
+        for location in active_locations {
+            locations[location] = Some(new_location_counters(SLICES));
         }
 
-        let mut all = LocationTally::default();
+        let mut all = LocationCounters::default();
         all.timeline = vec![LocationSlice::default(); SLICES];
-        NamespaceTally {
+        NamespaceCounters {
             all,
             locations,
             timeline: Timeline::new(duration),
-            ..NamespaceTally::default()
+            ..NamespaceCounters::default()
         }
     }
 
     /// The counts of a location, which are created if it has none yet.
     #[inline]
-    pub(crate) fn location(&mut self, location: LocationIx) -> &mut LocationTally {
-        self.locations[location].get_or_insert_with(|| new_location_tally(self.all.timeline.len()))
+    pub(crate) fn location(&mut self, location: LocationIx) -> &mut LocationCounters {
+        self.locations[location]
+            .get_or_insert_with(|| new_location_counters(self.all.timeline.len()))
     }
 
     /// The counts of the limited caches of a tier at a location.
@@ -155,10 +156,10 @@ impl NamespaceTally {
         &mut self,
         tier: usize,
         location: LocationIx,
-    ) -> &mut BoundedCacheTally {
+    ) -> &mut BoundedCacheCounters {
         let caches = &mut self.bounded_caches[tier];
         if caches.len() < self.locations.len() {
-            caches.resize(self.locations.len(), BoundedCacheTally::default());
+            caches.resize(self.locations.len(), BoundedCacheCounters::default());
         }
         &mut caches[location]
     }
@@ -180,25 +181,25 @@ impl NamespaceTally {
 
         self.not_found += u64::from(read.is_absent) * read.weight;
         if read.cause.is_some() {
-            let overdue = read.verdict.overdue(read.invoked);
-            self.overdue.record_times(overdue.as_nanos(), read.weight);
+            let stale_by = read.check.stale_by(read.attempt_started_at);
+            self.overdue.record_times(stale_by.as_nanos(), read.weight);
         }
     }
 
     /// Counts the versions returned by a measured read or by the get of an update.
-    pub(crate) fn count_siblings(&mut self, kind: OpKind, returned: u32, weight: u64) {
-        let [of_reads, of_updates] = &mut self.siblings;
+    pub(crate) fn count_siblings(&mut self, kind: OpKind, sibling_count: u32, weight: u64) {
+        let [reads, updates] = &mut self.siblings;
         if kind == OpKind::Read {
-            of_reads.count(returned, weight);
+            reads.count(sibling_count, weight);
         } else {
-            of_updates.count(returned, weight);
+            updates.count(sibling_count, weight);
         }
     }
 
-    pub(super) fn count_latency(&mut self, operation: EndedOperation, answered: Time) {
-        let latency = answered.since(operation.invoked);
-        let at_location = self.location(operation.location);
-        at_location
+    pub(super) fn count_latency(&mut self, operation: FinishedOperation, responded_at: Time) {
+        let latency = responded_at.since(operation.started_at);
+        let counters = self.location(operation.location);
+        counters
             .op_mut(operation.kind)
             .count_response(latency, operation.weight);
 
@@ -216,36 +217,36 @@ impl NamespaceTally {
         &mut self,
         readers: &[LocationIx],
         write: &SpreadWrite,
-        duration: Time,
+        until: Time,
         weight: u64,
     ) {
         self.followed_weights.count(weight);
 
-        let mut everywhere = write.committed;
+        let mut visible_everywhere_at = write.committed;
         for (&reader, &since) in readers.iter().zip(&write.since) {
             let times = &mut self.location(reader).stale_times;
-            times.count(write.committed, since, duration, weight);
-            everywhere = everywhere.max(since);
+            times.count(write.committed, since, until, weight);
+            visible_everywhere_at = visible_everywhere_at.max(since);
         }
 
         let times = &mut self.all.stale_times;
-        times.count(write.committed, everywhere, duration, weight);
+        times.count(write.committed, visible_everywhere_at, until, weight);
     }
 
     /// Notes a lost write that nothing has replaced, with its `age` at the end of the trial. All
     /// `readers` would return an older value for ever.
-    pub(crate) fn note_lasting_loss(&mut self, readers: &[LocationIx], age: Duration) {
+    pub(crate) fn record_permanent_loss(&mut self, readers: &[LocationIx], age: Duration) {
         for &reader in readers {
             let times = &mut self.location(reader).stale_times;
-            times.note_outliving(age, Duration::MAX);
+            times.record_open_window(age, Duration::MAX);
         }
-        self.all.stale_times.note_outliving(age, Duration::MAX);
+        self.all.stale_times.record_open_window(age, Duration::MAX);
     }
 
-    pub(super) fn add_up_locations(&mut self) {
-        for tally in self.locations.iter_mut().flatten() {
-            tally.finish(&mut self.all);
-            self.all.add_counts(tally);
+    pub(super) fn aggregate_locations(&mut self) {
+        for counters in self.locations.iter_mut().flatten() {
+            counters.finish(&mut self.all);
+            self.all.add_counts(counters);
         }
     }
 
@@ -254,19 +255,19 @@ impl NamespaceTally {
         self.timeline.even_out(slices, draw);
 
         even_out(&mut self.all.timeline[slices.clone()], draw);
-        for tally in self.locations.iter_mut().flatten() {
-            even_out(&mut tally.timeline[slices.clone()], draw);
+        for counters in self.locations.iter_mut().flatten() {
+            even_out(&mut counters.timeline[slices.clone()], draw);
         }
     }
 
     /// Whether `other` has the same dimensions, so that both tallies can be combined.
-    pub(super) fn is_compatible_with(&self, other: &NamespaceTally) -> bool {
+    pub(super) fn is_compatible_with(&self, other: &NamespaceCounters) -> bool {
         let slices = other.all.timeline.len();
         let location_count = other.locations.len();
 
         let mut locations = self.locations.iter().flatten();
         let locations_are_valid = self.locations.len() == location_count
-            && locations.all(|tally| tally.is_valid_for(Resolution::Coarse, slices));
+            && locations.all(|counters| counters.is_valid_for(Resolution::Coarse, slices));
         let caches_are_valid = self
             .bounded_caches
             .iter()
@@ -288,11 +289,11 @@ impl NamespaceTally {
     }
 }
 
-impl Segmentable for NamespaceTally {
-    fn blank(&self) -> NamespaceTally {
-        NamespaceTally {
+impl Segmentable for NamespaceCounters {
+    fn blank(&self) -> NamespaceCounters {
+        NamespaceCounters {
             locations: vec![None; self.locations.len()],
-            ..NamespaceTally::default()
+            ..NamespaceCounters::default()
         }
     }
 }
@@ -303,8 +304,8 @@ impl Segmentable for NamespaceTally {
 /// callers would otherwise reserve that stack space on each call.
 #[cold]
 #[inline(never)]
-fn new_location_tally(slices: usize) -> Box<LocationTally> {
-    let mut tally = Box::new(LocationTally::new(Resolution::Coarse));
-    tally.timeline = vec![LocationSlice::default(); slices];
-    tally
+fn new_location_counters(slices: usize) -> Box<LocationCounters> {
+    let mut counters = Box::new(LocationCounters::new(Resolution::Coarse));
+    counters.timeline = vec![LocationSlice::default(); slices];
+    counters
 }

@@ -4,17 +4,17 @@ use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::workload::OpKind;
 
 use super::{TierOutcome, weighted};
-use crate::oracle::{Cause, ResponseSource, Verdict};
+use crate::oracle::{Cause, ReadCheck, ResponseSource};
 
 /// An operation that has been answered or has failed.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct EndedOperation {
+pub(crate) struct FinishedOperation {
     /// Where it entered.
     pub(crate) location: LocationIx,
     /// What the client asked for.
     pub(crate) kind: OpKind,
     /// Its intended start at the client.
-    pub(crate) invoked: Time,
+    pub(crate) started_at: Time,
     /// Whether it began after the warm-up.
     pub(crate) measured: bool,
     /// How many operations it stands for.
@@ -27,11 +27,11 @@ pub(crate) struct CompletedRead {
     /// Read or update.
     pub(crate) kind: OpKind,
     /// The intended start of its last attempt at the client.
-    pub(crate) invoked: Time,
+    pub(crate) attempt_started_at: Time,
     /// The intended start of its first attempt.
-    pub(crate) began: Time,
+    pub(crate) started_at: Time,
     /// How the returned version compares with the actual commits.
-    pub(crate) verdict: Verdict,
+    pub(crate) check: ReadCheck,
     /// Whether it found no value.
     pub(crate) is_absent: bool,
     /// How the first tier of caches answered it; `None` without caches.
@@ -51,13 +51,13 @@ pub(crate) struct CompletedRead {
 impl CompletedRead {
     /// What the read adds to sums of latencies, in nanoseconds.
     #[inline]
-    pub(super) fn latency_nanos(&self) -> u128 {
+    pub(super) fn weighted_latency_nanos(&self) -> u128 {
         weighted(self.latency.map_or(0, Duration::as_nanos), self.weight)
     }
 
     /// How it counts for the first tier of caches; `None` without caches.
     #[inline]
-    pub(super) fn first_outcome(&self) -> Option<TierOutcome> {
+    pub(super) fn first_tier_outcome(&self) -> Option<TierOutcome> {
         let outcome = match self.first_tier? {
             ResponseSource::Hit | ResponseSource::Revalidating => TierOutcome::Hit,
             ResponseSource::Coalesced => TierOutcome::Coalesced,

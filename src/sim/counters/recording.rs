@@ -11,19 +11,20 @@ use edgelag_model::case::{Case, TimeGrid};
 use edgelag_model::workload::OpKind;
 
 use super::{
-    CompletedRead, Disruption, EndedOperation, HealthBin, HealthSeries, NamespaceTally, STALL_TIME,
-    Segmented, SpreadWrite, TierOutcome,
+    CompletedRead, Disruption, FinishedOperation, HealthBin, HealthSeries, NamespaceCounters,
+    STALL_TIME, Segmented, SpreadWrite, TierOutcome,
 };
 use crate::oracle::UpdateConflict;
 
-impl Segmented<NamespaceTally> {
+impl Segmented<NamespaceCounters> {
     /// Creates empty counts. The `used` locations are reported even if nothing happens there.
     pub fn for_namespace(
         case: &Case,
         grid: &Arc<TimeGrid>,
-        used: impl Iterator<Item = LocationIx>,
+        active_locations: impl Iterator<Item = LocationIx>,
     ) -> Self {
-        let mut total = NamespaceTally::new(case.locations.len(), used, case.duration);
+        let mut total =
+            NamespaceCounters::new(case.locations.len(), active_locations, case.duration);
         if !grid.episodes().is_empty() {
             total.health = Some(Box::new(HealthSeries::new(
                 grid.bin_count(),
@@ -39,24 +40,24 @@ impl Segmented<NamespaceTally> {
         !measured && started_at >= self.timeline.end()
     }
 
-    fn ignores(&self, operation: EndedOperation) -> bool {
+    fn ignores(&self, operation: FinishedOperation) -> bool {
         operation.weight == 0
-            || operation.invoked < Time::ZERO
-            || self.is_after_end(operation.invoked, operation.measured)
+            || operation.started_at < Time::ZERO
+            || self.is_after_end(operation.started_at, operation.measured)
     }
 
     /// Counts a completed read, or the completed get of an update.
     #[inline]
     pub(crate) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
         if read.weight == 0
-            || read.invoked < Time::ZERO
-            || self.is_after_end(read.began, read.measured)
+            || read.attempt_started_at < Time::ZERO
+            || self.is_after_end(read.started_at, read.measured)
         {
             return;
         }
 
         // Zero latencies skip the histogram for speed, and `finish` adds them in bulk.
-        let slice = self.timeline.index(read.invoked);
+        let slice = self.timeline.index(read.attempt_started_at);
         if let Some(latency) = read.latency.filter(|&latency| latency != Duration::ZERO) {
             let latencies = &mut self.total.timeline.slice_mut(slice).latency;
             latencies.record_times(latency.as_nanos(), read.weight);
@@ -73,20 +74,22 @@ impl Segmented<NamespaceTally> {
 
     #[inline(never)]
     fn count_read_in_segment(&mut self, location: LocationIx, read: &CompletedRead) {
-        let request = EndedOperation {
+        let request = FinishedOperation {
             location,
             kind: read.kind,
-            invoked: read.began,
+            started_at: read.started_at,
             measured: true,
             weight: read.weight,
         };
         // An update has no latency yet, because it ends with its put.
         let time = match read.latency {
-            Some(latency) => self.track_request(request, read.began + latency, None),
-            None => read.began,
+            Some(latency) => self.track_request(request, read.started_at + latency, None),
+            None => read.started_at,
         };
 
-        self.record_in_segment(time, |tally| tally.count_measured_read(location, read));
+        self.record_in_segment(time, |counters| {
+            counters.count_measured_read(location, read)
+        });
         if let Some(bin) = self.health_at(time) {
             bin.stale += u64::from(read.cause.is_some_and(|cause| !cause.is_loss())) * read.weight;
             bin.not_found += u64::from(read.is_absent) * read.weight;
@@ -94,15 +97,15 @@ impl Segmented<NamespaceTally> {
     }
 
     /// Counts a write, update, or delete that succeeds `now`.
-    pub(crate) fn count_write(&mut self, write: EndedOperation, now: Time) {
+    pub(crate) fn count_write(&mut self, write: FinishedOperation, now: Time) {
         if self.ignores(write) {
             return;
         }
 
-        self.total.timeline.slice_at_mut(write.invoked).writes += write.weight;
+        self.total.timeline.slice_at_mut(write.started_at).writes += write.weight;
         if write.measured {
             let time = self.track_request(write, now, None);
-            self.record(time, |tally| tally.count_latency(write, now));
+            self.record(time, |counters| counters.count_latency(write, now));
         }
     }
 
@@ -110,7 +113,7 @@ impl Segmented<NamespaceTally> {
     /// miss.
     pub(crate) fn count_failure(
         &mut self,
-        operation: EndedOperation,
+        operation: FinishedOperation,
         failure: Failure,
         is_cached_read: bool,
         now: Time,
@@ -119,26 +122,26 @@ impl Segmented<NamespaceTally> {
             return;
         }
 
-        let EndedOperation {
+        let FinishedOperation {
             location,
             kind,
             weight,
             ..
         } = operation;
         let misses = u64::from(is_cached_read) * weight;
-        let slice = self.timeline.index(operation.invoked);
+        let slice = self.timeline.index(operation.started_at);
         self.total
             .timeline
             .slice_mut(slice)
             .count_failure(kind, weight);
         self.total.location(location).timeline[slice]
             .cached
-            .count_times(false, misses);
+            .count_weighted(false, misses);
 
         if operation.measured {
             let time = self.track_request(operation, now, Some(failure));
-            self.record(time, |tally| {
-                let counts = tally.location(location);
+            self.record(time, |counters| {
+                let counts = counters.location(location);
                 counts.op_mut(kind).failed[failure as usize] += weight;
                 counts.first.count(TierOutcome::Miss, misses);
             });
@@ -148,30 +151,33 @@ impl Segmented<NamespaceTally> {
     /// Adds a finished request to the health series, and returns the time that it's attributed to.
     fn track_request(
         &mut self,
-        request: EndedOperation,
+        request: FinishedOperation,
         now: Time,
         failure: Option<Failure>,
     ) -> Time {
-        let invoked = request.invoked;
+        let started_at = request.started_at;
         let Some(health) = &mut self.total.health else {
-            return invoked;
+            return started_at;
         };
-        if failure.is_none() && now.since(invoked) <= STALL_TIME {
-            health.count_request(self.grid.bin_at(invoked), request, None);
-            return invoked;
+        if failure.is_none() && now.since(started_at) <= STALL_TIME {
+            health.count_request(self.grid.bin_at(started_at), request, None);
+            return started_at;
         }
 
         // A request that an earlier incident had already stalled stays part of that outage.
-        let time = self.grid.interruption(invoked..now).unwrap_or(invoked);
-        let was_stalled = time > invoked + STALL_TIME && self.grid.follows_incident(invoked);
-        let from = if was_stalled { invoked } else { time };
+        let time = self
+            .grid
+            .interruption(started_at..now)
+            .unwrap_or(started_at);
+        let was_stalled = time > started_at + STALL_TIME && self.grid.follows_incident(started_at);
+        let from = if was_stalled { started_at } else { time };
 
         let failed = u64::from(failure.is_some()) * request.weight;
         let disruption = Disruption {
             failed,
             stalled: request.weight - failed,
             from,
-            until: now.min(invoked + STALL_TIME).max(from),
+            until: now.min(started_at + STALL_TIME).max(from),
             ended: now,
         };
         health.count_request(self.grid.bin_at(from), request, Some(disruption));
@@ -188,7 +194,7 @@ impl Segmented<NamespaceTally> {
     #[inline]
     pub(crate) fn count_origin_request(
         &mut self,
-        measured_at: Option<LocationIx>,
+        measured_location: Option<LocationIx>,
         now: Time,
         weight: u64,
     ) {
@@ -199,9 +205,9 @@ impl Segmented<NamespaceTally> {
                 bin.origin_requests += weight;
             }
         }
-        if let Some(location) = measured_at {
-            self.record(now, |tally| {
-                tally.location(location).origin_requests += weight;
+        if let Some(location) = measured_location {
+            self.record(now, |counters| {
+                counters.location(location).origin_requests += weight;
             });
         }
     }
@@ -215,8 +221,8 @@ impl Segmented<NamespaceTally> {
         now: Time,
         weight: u64,
     ) {
-        self.record(now, |tally| {
-            let updates = &mut tally.location(location).updates;
+        self.record(now, |counters| {
+            let updates = &mut counters.location(location).updates;
             if conflict.is_update {
                 updates.committed += weight;
                 updates.blind += u64::from(conflict.has_outdated_base) * weight;
@@ -224,19 +230,19 @@ impl Segmented<NamespaceTally> {
         });
 
         for lost in &conflict.lost {
-            self.record(lost.committed, |tally| {
-                tally.location(lost.location).updates.overwritten += lost.weight;
+            self.record(lost.committed_at, |counters| {
+                counters.location(lost.location).updates.overwritten += lost.weight;
             });
         }
     }
 
-    pub(crate) fn count_retry(&mut self, request: EndedOperation, now: Time) {
+    pub(crate) fn count_retry(&mut self, request: FinishedOperation, now: Time) {
         let time = self
             .grid
-            .interruption(request.invoked..now)
-            .unwrap_or(request.invoked);
-        self.record(time, |tally| {
-            tally
+            .interruption(request.started_at..now)
+            .unwrap_or(request.started_at);
+        self.record(time, |counters| {
+            counters
                 .location(request.location)
                 .op_mut(request.kind)
                 .retries += request.weight;
@@ -250,8 +256,8 @@ impl Segmented<NamespaceTally> {
         now: Time,
         weight: u64,
     ) {
-        self.record(now, |tally| {
-            tally.location(location).op_mut(kind).hedges += weight;
+        self.record(now, |counters| {
+            counters.location(location).op_mut(kind).hedges += weight;
         });
     }
 
@@ -277,22 +283,22 @@ impl Segmented<NamespaceTally> {
         let onsets = self.grid.onsets_in(write.committed..closes_at.min(until));
         let [first, last] = [onsets.first(), onsets.last()].map(|onset| Some(onset?.start));
 
-        self.record_in_segment(last.unwrap_or(write.committed), |tally| {
-            tally.count_windows(readers, write, until, weight);
+        self.record_in_segment(last.unwrap_or(write.committed), |counters| {
+            counters.count_windows(readers, write, until, weight);
         });
         if let Some(start) = first {
-            self.record_in_segment(write.committed, |tally| {
-                tally.count_windows(readers, write, start, weight);
+            self.record_in_segment(write.committed, |counters| {
+                counters.count_windows(readers, write, start, weight);
             });
         }
     }
 
     /// Computes the totals across locations at the end of a trial, or of one part of it.
     pub(crate) fn finish(&mut self) {
-        self.total.add_up_locations();
+        self.total.aggregate_locations();
         self.total.timeline.finish(&self.total.all.timeline);
         for segment in self.segments.iter_mut().flatten() {
-            segment.add_up_locations();
+            segment.aggregate_locations();
         }
     }
 }

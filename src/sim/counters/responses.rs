@@ -6,7 +6,7 @@ use super::{Merge, weighted};
 
 /// Reads of a namespace that keeps *siblings*: concurrent versions, which a read returns together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct SiblingTally {
+pub struct SiblingCounters {
     /// All reads.
     pub reads: u64,
     /// Reads that returned more than one version.
@@ -17,23 +17,23 @@ pub struct SiblingTally {
     pub most: u32,
 }
 
-impl SiblingTally {
+impl SiblingCounters {
     /// Counts a read that returned this many versions.
-    pub(super) fn count(&mut self, returned: u32, weight: u64) {
+    pub(super) fn count(&mut self, sibling_count: u32, weight: u64) {
         if weight == 0 {
             return;
         }
 
         self.reads += weight;
-        self.several += u64::from(returned > 1) * weight;
-        self.returned += weighted(u64::from(returned), weight);
-        self.most = self.most.max(returned);
+        self.several += u64::from(sibling_count > 1) * weight;
+        self.returned += weighted(u64::from(sibling_count), weight);
+        self.most = self.most.max(sibling_count);
     }
 }
 
-impl Merge for SiblingTally {
-    fn merge(&mut self, other: &SiblingTally) {
-        let SiblingTally {
+impl Merge for SiblingCounters {
+    fn merge(&mut self, other: &SiblingCounters) {
+        let SiblingCounters {
             reads,
             several,
             returned,

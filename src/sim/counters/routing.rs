@@ -8,7 +8,7 @@ use super::{Fraction, merge_fields, weighted};
 
 /// The reads that no cache has answered, including those that fail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct RoutingTally {
+pub struct RoutingCounters {
     /// Those that ended at the primary or leader, among all.
     pub at_primary: Fraction,
     /// Those that waited for a replica to catch up.
@@ -17,14 +17,14 @@ pub struct RoutingTally {
     pub waited_nanos: u128,
 }
 
-merge_fields!(RoutingTally {
+merge_fields!(RoutingCounters {
     at_primary,
     waiting,
     waited_nanos
 });
 
-impl RoutingTally {
-    /// Records the wait of a read, which is also counted in [`RoutingTally::at_primary`].
+impl RoutingCounters {
+    /// Records the wait of a read, which is also counted in [`RoutingCounters::at_primary`].
     pub(crate) fn count_wait(&mut self, wait: Duration, weight: u64) {
         self.waiting += weight;
         self.waited_nanos += weighted(wait.as_nanos(), weight);

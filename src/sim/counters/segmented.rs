@@ -44,17 +44,17 @@ impl<T: Segmentable> Segmented<T> {
 
     /// Applies `count` to the total and to the segment that contains `time`.
     #[inline(always)]
-    pub(crate) fn record(&mut self, time: Time, count: impl Fn(&mut T)) {
-        count(&mut self.total);
+    pub(crate) fn record(&mut self, time: Time, update: impl Fn(&mut T)) {
+        update(&mut self.total);
         if !self.segments.is_empty() {
-            self.record_in_segment(time, count);
+            self.record_in_segment(time, update);
         }
     }
 
     #[inline(never)]
-    pub(super) fn record_in_segment(&mut self, time: Time, count: impl Fn(&mut T)) {
+    pub(super) fn record_in_segment(&mut self, time: Time, update: impl Fn(&mut T)) {
         if let Some(index) = self.grid.bin_segment(self.grid.bin_at(time)) {
-            count(self.segments[index].get_or_insert_with(|| Box::new(self.total.blank())));
+            update(self.segments[index].get_or_insert_with(|| Box::new(self.total.blank())));
         }
     }
 

@@ -7,18 +7,18 @@ use crate::oracle::{Guarantee, ViolatedGuarantees};
 
 /// Operations of users with sessions, and their violations of session guarantees.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct SessionTally {
+pub struct SessionCounters {
     /// Reads, including the gets of updates.
-    pub reads: GuaranteeTally,
+    pub reads: GuaranteeCounters,
     /// Writes and deletes, including the puts of updates.
-    pub writes: GuaranteeTally,
+    pub writes: GuaranteeCounters,
 }
 
-merge_fields!(SessionTally { reads, writes });
+merge_fields!(SessionCounters { reads, writes });
 
 /// Operations of one kind, by session guarantee in the order of [`Guarantee::ALL`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct GuaranteeTally {
+pub struct GuaranteeCounters {
     /// Operations that tested the guarantee: after the earlier operations of their session, they
     /// could have violated it.
     pub checked: [u64; Guarantee::ALL.len()],
@@ -26,12 +26,17 @@ pub struct GuaranteeTally {
     pub violated: [u64; Guarantee::ALL.len()],
 }
 
-merge_fields!(GuaranteeTally { checked, violated });
+merge_fields!(GuaranteeCounters { checked, violated });
 
-impl GuaranteeTally {
+impl GuaranteeCounters {
     /// Counts an operation that tested a guarantee, and violated those in `violated`.
-    pub(crate) fn count(&mut self, tested: Guarantee, violated: ViolatedGuarantees, weight: u64) {
-        self.checked[tested as usize] += weight;
-        self.violated[tested as usize] += u64::from(violated.contains(tested)) * weight;
+    pub(crate) fn count(
+        &mut self,
+        guarantee: Guarantee,
+        violations: ViolatedGuarantees,
+        weight: u64,
+    ) {
+        self.checked[guarantee as usize] += weight;
+        self.violated[guarantee as usize] += u64::from(violations.contains(guarantee)) * weight;
     }
 }

@@ -35,7 +35,9 @@ pub struct SpreadWrite {
 impl SpreadWrite {
     /// For each observed location, the time from the commit until it serves the write.
     fn delays(&self) -> impl Iterator<Item = Duration> {
-        self.since.iter().map(|served| served.since(self.committed))
+        self.since
+            .iter()
+            .map(|visible_at| visible_at.since(self.committed))
     }
 
     /// Key and version decide between equal random numbers.
@@ -57,7 +59,7 @@ impl SpreadSample {
     pub(crate) fn insert(&mut self, write: SpreadWrite) {
         let position = self
             .writes
-            .partition_point(|sampled| sampled.sort_key() < write.sort_key());
+            .partition_point(|entry| entry.sort_key() < write.sort_key());
 
         if position < MAX_WRITES {
             self.writes.truncate(MAX_WRITES - 1);
@@ -66,7 +68,7 @@ impl SpreadSample {
     }
 
     /// The writes sorted by the time from the commit until all locations served them.
-    pub fn by_time_taken(&self) -> Vec<&SpreadWrite> {
+    pub fn by_propagation_time(&self) -> Vec<&SpreadWrite> {
         let mut writes: Vec<&SpreadWrite> = self.writes.iter().collect();
         writes.sort_by_key(|write| write.delays().max());
         writes

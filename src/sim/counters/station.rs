@@ -16,7 +16,7 @@ use super::{Merge, Segmentable, Segmented, merge_fields, weighted};
 ///
 /// Load is counted as if every machine were like the busiest one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct StationTally {
+pub struct StationCounters {
     /// Busy nanoseconds across all servers, including background work.
     pub busy: u128,
     /// The sum of squared service times, in square microseconds, which gives the variance of
@@ -65,12 +65,12 @@ merge_fields!(LoadBin {
     queued
 });
 
-impl StationTally {
-    pub fn empty(case: &Case, grid: &Arc<TimeGrid>) -> Segmented<StationTally> {
-        let total = StationTally {
+impl StationCounters {
+    pub fn empty(case: &Case, grid: &Arc<TimeGrid>) -> Segmented<StationCounters> {
+        let total = StationCounters {
             bins: vec![LoadBin::default(); grid.bin_count()],
             measured: case.warmup..case.duration,
-            ..StationTally::default()
+            ..StationCounters::default()
         };
         Segmented::new(total, grid)
     }
@@ -83,12 +83,12 @@ impl StationTally {
             .as_nanos()
     }
 
-    pub(super) fn is_compatible_with(&self, other: &StationTally) -> bool {
+    pub(super) fn is_compatible_with(&self, other: &StationCounters) -> bool {
         self.bins.len() == other.bins.len() && self.waits.is_valid_for(Resolution::Fine)
     }
 }
 
-impl Segmented<StationTally> {
+impl Segmented<StationCounters> {
     /// Counts a service that stands for `weight` requests, `simultaneous` of them at the same
     /// instant.
     pub(crate) fn count_service(
@@ -128,25 +128,25 @@ impl Segmented<StationTally> {
 
     pub(crate) fn count_queue_length(&mut self, times: Range<Time>, length: u64) {
         if self.measured_nanos(&times) > 0 {
-            self.record(times.start, |tally| {
-                tally.most_queued = tally.most_queued.max(length);
+            self.record(times.start, |counters| {
+                counters.most_queued = counters.most_queued.max(length);
             });
         }
     }
 
-    pub(crate) fn count_wait(&mut self, arrived: Time, starts: Time, weight: u64) {
-        if self.measured.contains(&arrived) {
-            self.record(arrived, |tally| {
-                tally
+    pub(crate) fn count_wait(&mut self, arrived_at: Time, starts_at: Time, weight: u64) {
+        if self.measured.contains(&arrived_at) {
+            self.record(arrived_at, |counters| {
+                counters
                     .waits
-                    .record_times(starts.since(arrived).as_nanos(), weight);
+                    .record_times(starts_at.since(arrived_at).as_nanos(), weight);
             });
         }
     }
 
-    pub(crate) fn count_refusal(&mut self, now: Time, weight: u64) {
+    pub(crate) fn count_rejection(&mut self, now: Time, weight: u64) {
         if self.measured.contains(&now) {
-            self.record(now, |tally| tally.refused += weight);
+            self.record(now, |counters| counters.refused += weight);
         }
     }
 
@@ -197,26 +197,26 @@ impl Segmented<StationTally> {
         for bin in bins {
             let fraction = self.grid.bin_width(bin).as_secs_f64()
                 / period.end.since(period.start).as_secs_f64();
-            let part = |nanos: u128| (nanos as f64 * fraction).round() as u128;
+            let prorate = |nanos: u128| (nanos as f64 * fraction).round() as u128;
             self.total.bins[bin] = LoadBin {
-                busy: part(sum.busy),
-                background: part(sum.background),
-                demand: part(sum.demand),
-                queued: part(sum.queued),
+                busy: prorate(sum.busy),
+                background: prorate(sum.background),
+                demand: prorate(sum.demand),
+                queued: prorate(sum.queued),
             };
         }
     }
 }
 
-impl Segmentable for StationTally {
-    fn blank(&self) -> StationTally {
-        StationTally::default()
+impl Segmentable for StationCounters {
+    fn blank(&self) -> StationCounters {
+        StationCounters::default()
     }
 }
 
-impl Merge for StationTally {
-    fn merge(&mut self, other: &StationTally) {
-        let StationTally {
+impl Merge for StationCounters {
+    fn merge(&mut self, other: &StationCounters) {
+        let StationCounters {
             busy,
             busy_squares,
             most_queued,

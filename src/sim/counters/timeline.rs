@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use edgelag_base::{Duration, Time, nanos};
 use edgelag_model::case::{SLICES, slice_width};
 use edgelag_model::workload::OpKind;
-use edgelag_stats::{Histogram, Portion, Resolution};
+use edgelag_stats::{EvenSplit, Histogram, Resolution};
 
-use super::even::{Divisible, even_out};
+use super::smoothing::{Divisible, even_out};
 use super::{CompletedRead, Fraction, merge_fields};
 
 /// The counts of a slice with its position in time.
@@ -187,17 +187,17 @@ impl NamespaceSlice {
 }
 
 impl Divisible for NamespaceSlice {
-    fn portion(&self, portion: Portion) -> NamespaceSlice {
+    fn portion(&self, portion: EvenSplit) -> NamespaceSlice {
         // Failed writes are dealt after failed reads, so that their sum is rounded only once.
-        let failed_reads = portion.of(self.failed_reads);
-        let failed_writes = portion.of(self.failed()) - failed_reads;
+        let failed_reads = portion.split_count(self.failed_reads);
+        let failed_writes = portion.split_count(self.failed()) - failed_reads;
 
         NamespaceSlice {
             latency: self.latency.portion(portion),
-            writes: portion.of(self.writes),
+            writes: portion.split_count(self.writes),
             failed_reads,
             failed_writes,
-            origin: portion.of(self.origin),
+            origin: portion.split_count(self.origin),
         }
     }
 }
@@ -222,23 +222,24 @@ merge_fields!(LocationSlice {
 impl LocationSlice {
     #[inline]
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
-        self.waited += read.latency_nanos();
+        self.waited += read.weighted_latency_nanos();
 
         if read.first_tier.is_some() {
-            self.cached.count_times(read.is_from_cache, read.weight);
+            self.cached.count_weighted(read.is_from_cache, read.weight);
         }
         if read.kind == OpKind::Read {
-            self.stale.count_times(read.verdict.is_stale(), read.weight);
+            self.stale
+                .count_weighted(read.check.is_stale(), read.weight);
         }
     }
 }
 
 impl Divisible for LocationSlice {
-    fn portion(&self, portion: Portion) -> LocationSlice {
+    fn portion(&self, portion: EvenSplit) -> LocationSlice {
         LocationSlice {
             stale: self.stale.portion(portion),
             cached: self.cached.portion(portion),
-            waited: portion.of_sum(self.waited, self.stale.of),
+            waited: portion.split_sum(self.waited, self.stale.of),
         }
     }
 }

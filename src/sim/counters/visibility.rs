@@ -9,7 +9,7 @@ use super::{Merge, merge_fields};
 
 /// The distribution of the *threshold*: the time after a commit from which a random read is fresh.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Thresholds {
+pub struct TimeToVisibility {
     /// Reads that are fresh immediately after the commit.
     pub at_once: u64,
     /// The thresholds of all other reads in nanoseconds.
@@ -19,26 +19,32 @@ pub struct Thresholds {
     later_within: Vec<u64>,
 }
 
-merge_fields!(Thresholds {
+merge_fields!(TimeToVisibility {
     at_once,
     later,
     later_within
 });
 
-impl Thresholds {
+impl TimeToVisibility {
     /// Counts a random read `weight` times. `delays` must be the same in each call.
     #[inline]
-    pub(crate) fn record(&mut self, threshold: Duration, delays: &[Duration], weight: u64) {
-        if threshold == Duration::ZERO {
+    pub(crate) fn record(
+        &mut self,
+        time_to_visibility: Duration,
+        delays: &[Duration],
+        weight: u64,
+    ) {
+        if time_to_visibility == Duration::ZERO {
             self.at_once += weight;
             return;
         }
 
-        self.later.record_times(threshold.as_nanos(), weight);
+        self.later
+            .record_times(time_to_visibility.as_nanos(), weight);
 
         self.later_within.resize(delays.len(), 0);
         for (count, &delay) in self.later_within.iter_mut().zip(delays) {
-            *count += u64::from(threshold <= delay) * weight;
+            *count += u64::from(time_to_visibility <= delay) * weight;
         }
     }
 
@@ -90,12 +96,12 @@ impl StaleTimes {
 
         let age = trial_end.since(committed);
         self.sample.censored.record_times(age.as_nanos(), weight);
-        self.note_outliving(age, duration);
+        self.record_open_window(age, duration);
     }
 
     /// Notes an old value that has this `age` at the end of the trial, whether its write is
     /// followed or not.
-    pub(super) fn note_outliving(&mut self, age: Duration, projected: Duration) {
+    pub(super) fn record_open_window(&mut self, age: Duration, projected: Duration) {
         self.oldest_at_end = self.oldest_at_end.max(age.as_nanos());
         self.projected = self.projected.max(projected.as_nanos());
     }

@@ -74,7 +74,7 @@ impl EventKey {
     }
 
     /// A key that is not less than this one, whichever slot it is given.
-    pub(super) fn with_last_slot(self) -> EventKey {
+    pub(super) fn with_max_slot(self) -> EventKey {
         self.with_slot(u8::MAX)
     }
 

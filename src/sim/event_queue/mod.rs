@@ -8,4 +8,4 @@ mod sorted_window;
 
 pub(crate) use key::EventRank;
 pub use key::Priority;
-pub use pending::Pending;
+pub use pending::EventQueue;

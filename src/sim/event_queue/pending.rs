@@ -12,7 +12,7 @@ use super::radix_heap::RadixHeap;
 use super::sorted_window::{SortedWindow, WINDOW_CAPACITY};
 
 /// The pending-event set and the simulation clock.
-pub struct Pending<E> {
+pub struct EventQueue<E> {
     /// The events up to the anchor of the heap.
     window: SortedWindow<E>,
     /// All later events.
@@ -23,9 +23,9 @@ pub struct Pending<E> {
     len: usize,
 }
 
-impl<E> Default for Pending<E> {
-    fn default() -> Pending<E> {
-        Pending {
+impl<E> Default for EventQueue<E> {
+    fn default() -> EventQueue<E> {
+        EventQueue {
             window: SortedWindow::default(),
             heap: RadixHeap::default(),
             now: Time::MIN,
@@ -35,8 +35,8 @@ impl<E> Default for Pending<E> {
     }
 }
 
-impl<E> Pending<E> {
-    /// The time of the last removed event, or a later time set by `Pending::advance`.
+impl<E> EventQueue<E> {
+    /// The time of the last removed event, or a later time set by `EventQueue::advance`.
     pub fn now(&self) -> Time {
         self.now
     }
@@ -52,7 +52,7 @@ impl<E> Pending<E> {
         self.now = to;
     }
 
-    /// Schedules `event` at `delay` after [`Pending::now`].
+    /// Schedules `event` at `delay` after [`EventQueue::now`].
     #[inline(always)]
     pub fn schedule_after(&mut self, delay: Duration, priority: Priority, event: E) {
         self.schedule_at(self.now + delay, priority, event);
@@ -96,12 +96,12 @@ impl<E> Pending<E> {
     /// Moves the later half of the window to the heap.
     #[cold]
     fn spill_window(&mut self) {
-        let kept = WINDOW_CAPACITY / 2;
-        let last_kept = self.window.nth_key(kept - 1);
+        let new_len = WINDOW_CAPACITY / 2;
+        let last_key = self.window.nth_key(new_len - 1);
 
-        self.heap.lower_anchor(last_kept.with_last_slot());
+        self.heap.lower_anchor(last_key.with_max_slot());
         self.window
-            .truncate(kept, |key, event| self.heap.push(key, event));
+            .truncate(new_len, |key, event| self.heap.push(key, event));
     }
 
     /// The time and priority of the next event, which stays in the set. Such pairs compare in the
@@ -152,43 +152,43 @@ mod tests {
     use edgelag_base::{Rng, RngStream};
 
     #[test]
-    fn a_lower_priority_number_at_the_current_instant_comes_first() {
-        let mut pending = Pending::default();
+    fn lower_priority_value_overtakes_simultaneous_events() {
+        let mut queue = EventQueue::default();
         let at = Time::ZERO + Duration::from_nanos(5);
         for event in 0..1000 {
-            pending.schedule_at(at, Priority(3), event);
+            queue.schedule_at(at, Priority(3), event);
         }
-        assert_eq!(pending.pop(), Some(0));
+        assert_eq!(queue.pop(), Some(0));
 
         // More events than the window holds, so the anchor moves back beyond the last emptied
         // bucket.
         for event in 1000..2000 {
-            pending.schedule_after(Duration::ZERO, Priority(1), event);
+            queue.schedule_after(Duration::ZERO, Priority(1), event);
         }
-        assert_eq!(pending.peek(), Some((at, Priority(1))));
+        assert_eq!(queue.peek(), Some((at, Priority(1))));
 
-        let order: Vec<u32> = std::iter::from_fn(|| pending.pop()).collect();
+        let order: Vec<u32> = std::iter::from_fn(|| queue.pop()).collect();
         let expected: Vec<u32> = (1000..2000).chain(1..1000).collect();
         assert_eq!(order, expected);
     }
 
     #[test]
     fn restart_resets_clock_and_sequence() {
-        let mut pending = Pending::default();
+        let mut queue = EventQueue::default();
         for round in 0..3 {
             for event in 0..500 {
                 let at = Time::ZERO + Duration::from_nanos(event % 7 * 1_000_000);
-                pending.schedule_at(at, Priority(0), event + round);
+                queue.schedule_at(at, Priority(0), event + round);
             }
-            assert_eq!(pending.len, 500);
-            assert_eq!(pending.peek(), Some((Time::ZERO, Priority(0))));
+            assert_eq!(queue.len, 500);
+            assert_eq!(queue.peek(), Some((Time::ZERO, Priority(0))));
 
-            while pending.pop().is_some() {}
-            pending.restart();
+            while queue.pop().is_some() {}
+            queue.restart();
 
-            assert_eq!(pending.len, 0);
-            assert_eq!(pending.peek(), None);
-            assert_eq!(pending.now(), Time::MIN);
+            assert_eq!(queue.len, 0);
+            assert_eq!(queue.peek(), None);
+            assert_eq!(queue.now(), Time::MIN);
         }
     }
 
@@ -197,42 +197,42 @@ mod tests {
     struct ReferenceEvent {
         at: Time,
         priority: Priority,
-        number: u64,
+        sequence: u64,
     }
 
     /// The set under test, and a sorted set as reference.
     #[derive(Default)]
-    struct CheckedPending {
-        pending: Pending<u64>,
+    struct CheckedQueue {
+        queue: EventQueue<u64>,
         reference: BTreeSet<ReferenceEvent>,
-        inserted: u64,
+        last_sequence: u64,
     }
 
-    impl CheckedPending {
+    impl CheckedQueue {
         fn insert(&mut self, at: Time, priority: Priority) {
-            self.inserted += 1;
+            self.last_sequence += 1;
             self.reference.insert(ReferenceEvent {
-                at: at.max(self.pending.now()),
+                at: at.max(self.queue.now()),
                 priority,
-                number: self.inserted,
+                sequence: self.last_sequence,
             });
-            self.pending.schedule_at(at, priority, self.inserted);
+            self.queue.schedule_at(at, priority, self.last_sequence);
         }
 
         fn check_next(&self) {
             let expected = self.reference.first().map(|next| (next.at, next.priority));
-            assert_eq!(self.pending.peek(), expected);
-            assert_eq!(self.pending.len, self.reference.len());
+            assert_eq!(self.queue.peek(), expected);
+            assert_eq!(self.queue.len, self.reference.len());
         }
 
         fn pop(&mut self) {
             self.check_next();
 
             let expected = self.reference.pop_first();
-            let popped = self.pending.pop();
-            assert_eq!(popped, expected.map(|event| event.number));
+            let popped = self.queue.pop();
+            assert_eq!(popped, expected.map(|event| event.sequence));
             if let Some(event) = expected {
-                assert_eq!(self.pending.now(), event.at);
+                assert_eq!(self.queue.now(), event.at);
             }
         }
 
@@ -245,10 +245,10 @@ mod tests {
 
         /// Advances the clock to a random time up to the next event.
         fn advance(&mut self, rng: &mut Rng) {
-            let now = self.pending.now();
+            let now = self.queue.now();
             let max_step = self.next_reachable().unwrap_or(now).since(now);
             let step = Duration::from_nanos(rng.random_range(0..=max_step.as_nanos()));
-            self.pending.advance(now + step);
+            self.queue.advance(now + step);
         }
 
         /// Random times at all distances: now, a few nanoseconds (ties), network delays, a minute,
@@ -262,7 +262,7 @@ mod tests {
                 97..99 => rng.random_range(0..1 << 45),
                 _ => return Time::NEVER,
             };
-            self.pending.now() + Duration::from_nanos(delay)
+            self.queue.now() + Duration::from_nanos(delay)
         }
 
         /// Up to 200 random operations, which tend to bring the number of events to `max_pending`
@@ -297,22 +297,22 @@ mod tests {
     /// step.
     fn check_random_operations(seed: u32, max_pending: usize, rounds: usize) {
         let mut rng = RngStream::for_trial(11, seed).rng();
-        let mut checked = CheckedPending::default();
+        let mut harness = CheckedQueue::default();
         let priorities = if seed.is_multiple_of(2) { 1 } else { 8 };
 
         for _ in 0..rounds {
-            checked.random_round(max_pending, priorities, &mut rng);
+            harness.random_round(max_pending, priorities, &mut rng);
         }
 
-        while !checked.reference.is_empty() {
-            checked.pop();
+        while !harness.reference.is_empty() {
+            harness.pop();
         }
-        checked.pop();
-        checked.pending.restart();
+        harness.pop();
+        harness.queue.restart();
     }
 
     #[test]
-    fn agrees_with_a_sorted_set() {
+    fn matches_btree_set() {
         for seed in 0..40 {
             check_random_operations(seed, 100, 60);
         }

@@ -59,7 +59,7 @@ impl<E> Default for RadixHeap<E> {
             chunks: ChunkPool {
                 entries: Vec::new(),
                 below: Vec::new(),
-                top_spare: NO_CHUNK,
+                free_head: NO_CHUNK,
             },
         }
     }
@@ -141,13 +141,13 @@ impl<E> RadixHeap<E> {
             };
 
             if window.len() + bucket.len as usize <= max_len {
-                self.anchor = last_key_of_bucket(bucket.earliest, id.level);
+                self.anchor = bucket_upper_bound(bucket.earliest, id.level);
                 self.drain_first_bucket(|_, key, event| window.append(key, event));
             } else if window.is_empty() {
                 // The bucket is too large for the window. Its earliest event moves to the window
                 // and becomes the anchor. Its other events spread over the narrower buckets of
                 // lower levels.
-                self.anchor = bucket.earliest.with_last_slot();
+                self.anchor = bucket.earliest.with_max_slot();
                 self.drain_first_bucket(|heap, key, event| {
                     if key <= heap.anchor {
                         window.append(key, event);
@@ -177,7 +177,7 @@ impl<E> RadixHeap<E> {
     }
 
     /// Empties the earliest bucket, and hands its events to `receive`, which may push them again.
-    fn drain_first_bucket(&mut self, mut receive: impl FnMut(&mut RadixHeap<E>, EventKey, E)) {
+    fn drain_first_bucket(&mut self, mut sink: impl FnMut(&mut RadixHeap<E>, EventKey, E)) {
         let id = self.first_bucket();
         let bucket = mem::replace(&mut self.buckets[id.index()], HeapBucket::EMPTY);
 
@@ -195,7 +195,7 @@ impl<E> RadixHeap<E> {
             for position in start..start + events_in_chunk {
                 let entry = self.chunks.entries[position].take();
                 let (key, event) = entry.expect("a chunk is filled from its start");
-                receive(self, key, event);
+                sink(self, key, event);
             }
 
             chunk = self.chunks.release(chunk);
@@ -237,12 +237,12 @@ impl BucketId {
 }
 
 /// The last key that differs from `key` only in digits below `level`.
-fn last_key_of_bucket(key: EventKey, level: u32) -> EventKey {
+fn bucket_upper_bound(key: EventKey, level: u32) -> EventKey {
     if level < ORDER_LEVELS {
-        let order = key.order | mask_of_digits(level);
-        EventKey { order, ..key }.with_last_slot()
+        let order = key.order | low_digits_mask(level);
+        EventKey { order, ..key }.with_max_slot()
     } else {
-        let time = key.at.ordinal() | mask_of_digits(level - ORDER_LEVELS);
+        let time = key.at.ordinal() | low_digits_mask(level - ORDER_LEVELS);
         EventKey {
             at: Time::from_ordinal(time),
             order: u64::MAX,
@@ -251,7 +251,7 @@ fn last_key_of_bucket(key: EventKey, level: u32) -> EventKey {
 }
 
 /// The bits of the lowest `count` digits.
-fn mask_of_digits(count: u32) -> u64 {
+fn low_digits_mask(count: u32) -> u64 {
     (1 << (count * DIGIT_BITS)) - 1
 }
 
@@ -279,20 +279,20 @@ struct ChunkPool<E> {
     entries: Vec<Option<(EventKey, E)>>,
     /// For each chunk, the next lower one in its stack.
     below: Vec<u32>,
-    top_spare: u32,
+    free_head: u32,
 }
 
 impl<E> ChunkPool<E> {
     /// Takes a chunk and stacks it on `below`. Reuses the most recently released chunk, which is
     /// still in the CPU cache.
     fn acquire(&mut self, below: u32) -> u32 {
-        let chunk = if self.top_spare == NO_CHUNK {
+        let chunk = if self.free_head == NO_CHUNK {
             self.add_chunk()
         } else {
-            self.top_spare
+            self.free_head
         };
 
-        self.top_spare = self.below[chunk as usize];
+        self.free_head = self.below[chunk as usize];
         self.below[chunk as usize] = below;
         chunk
     }
@@ -309,8 +309,8 @@ impl<E> ChunkPool<E> {
     /// Makes a chunk spare. Returns the chunk that was below it.
     fn release(&mut self, chunk: u32) -> u32 {
         let below = self.below[chunk as usize];
-        self.below[chunk as usize] = self.top_spare;
-        self.top_spare = chunk;
+        self.below[chunk as usize] = self.free_head;
+        self.free_head = chunk;
         below
     }
 }

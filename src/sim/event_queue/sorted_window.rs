@@ -85,12 +85,12 @@ impl<E> SortedWindow<E> {
     }
 
     /// Keeps only the next `kept` events, and hands all later events to `receive`.
-    pub(super) fn truncate(&mut self, kept: usize, mut receive: impl FnMut(EventKey, E)) {
-        let removed = self.keys.len() - kept;
-        for key in self.keys.drain(..removed) {
+    pub(super) fn truncate(&mut self, len: usize, mut sink: impl FnMut(EventKey, E)) {
+        let excess = self.keys.len() - len;
+        for key in self.keys.drain(..excess) {
             self.free_slots.push(key.slot());
             let event = self.slots[usize::from(key.slot())].take();
-            receive(key.with_slot(0), event.expect("each key has its event"));
+            sink(key.with_slot(0), event.expect("each key has its event"));
         }
     }
 }

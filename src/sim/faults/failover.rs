@@ -1,14 +1,14 @@
 //! Failover: clients of a site that is down use another location.
 
 use edgelag_base::LocationIx;
-use edgelag_model::faults::{ClientsOfSite, FaultEffect};
+use edgelag_model::faults::{FaultEffect, SiteClients};
 
 use super::{ActiveFault, Faults};
 
 impl ActiveFault<'_> {
     /// Whether clients know that the fault makes a location unavailable. Without edge caches
     /// (`has_edge`), faults of caches alone do not matter.
-    pub(crate) fn closes(&self, location: LocationIx, has_edge: bool) -> bool {
+    pub(crate) fn marks_unavailable(&self, location: LocationIx, has_edge: bool) -> bool {
         match &self.fault.effect {
             FaultEffect::Site {
                 at, caches_only, ..
@@ -22,7 +22,7 @@ impl ActiveFault<'_> {
         matches!(
             self.fault.effect,
             FaultEffect::Site {
-                clients: ClientsOfSite::NextNearest,
+                clients: SiteClients::NextNearest,
                 ..
             }
         )
@@ -38,20 +38,20 @@ impl Faults<'_> {
     ) -> Option<&ActiveFault<'_>> {
         self.active
             .iter()
-            .find(|active| active.closes(home, has_edge) && active.has_failover())
+            .find(|active| active.marks_unavailable(home, has_edge) && active.has_failover())
     }
 
     /// Whether another location is available as far as the clients of `home` know.
     pub(crate) fn can_fail_over_to(
         &self,
         home: LocationIx,
-        other: LocationIx,
+        target: LocationIx,
         has_edge: bool,
     ) -> bool {
-        let is_closed = self
+        let is_unavailable = self
             .active
             .iter()
-            .any(|active| active.closes(other, has_edge));
-        other != home && !is_closed && !self.is_partition_detected(home, other)
+            .any(|active| active.marks_unavailable(target, has_edge));
+        target != home && !is_unavailable && !self.is_partition_detected(home, target)
     }
 }

@@ -7,7 +7,7 @@ use edgelag_model::faults::{FaultEffect, LinkImpairment};
 use edgelag_model::retransmission::retransmission_timeout;
 
 use super::{ActiveFault, Faults};
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// The error for a lost message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -24,39 +24,39 @@ pub(crate) struct Transmission {
     /// The random stream that decides whether the message is lost.
     pub(crate) rng_stream: RngStream,
     /// For how long its connection resends the message if links lose it.
-    pub(crate) patience: Duration,
+    pub(crate) retransmit_limit: Duration,
 }
 
 impl Faults<'_> {
     /// The delay that faults add to a message.
-    pub(crate) fn extra_delay(&self, sent: Transmission) -> Result<Duration, Dropped> {
-        if self.is_down(sent.from) {
+    pub(crate) fn extra_delay(&self, message: Transmission) -> Result<Duration, Dropped> {
+        if self.is_down(message.from) {
             return Err(Dropped);
         }
 
-        let resent_after = self.retransmission_delay(&sent)?;
-        if resent_after > Duration::ZERO
-            && let Some(outage) = self.goes_down(sent.from, sent.at)
-            && outage <= sent.at + resent_after
+        let backoff = self.retransmission_delay(&message)?;
+        if backoff > Duration::ZERO
+            && let Some(outage) = self.next_outage(message.from, message.at)
+            && outage <= message.at + backoff
         {
             return Err(Dropped);
         }
 
         // A slow site delays only messages to other locations.
-        let site_delay = if sent.from == sent.to {
+        let sender_delay = if message.from == message.to {
             Duration::ZERO
         } else {
-            self.added_delay(sent.from)
+            self.added_delay(message.from)
         };
-        Ok(site_delay + resent_after + self.slow_link_delay(&sent))
+        Ok(sender_delay + backoff + self.slow_link_delay(&message))
     }
 
     /// Whether an active fault can delay a request from one location to another, or its response.
-    pub(crate) fn may_delay(&self, one: LocationIx, other: LocationIx) -> bool {
+    pub(crate) fn may_delay(&self, a: LocationIx, b: LocationIx) -> bool {
         self.active.iter().any(|active| match &active.fault.effect {
-            FaultEffect::Link { ends, .. } => ends.affects(one, other) || ends.affects(other, one),
+            FaultEffect::Link { ends, .. } => ends.affects(a, b) || ends.affects(b, a),
             FaultEffect::Slow { at, factor, .. } => {
-                (at.contains(&one) || at.contains(&other)) && (one != other || *factor > 1.0)
+                (at.contains(&a) || at.contains(&b)) && (a != b || *factor > 1.0)
             }
             FaultEffect::Site { .. }
             | FaultEffect::Clock { .. }
@@ -67,19 +67,19 @@ impl Faults<'_> {
     }
 
     /// The delay that link faults add to a message. Ignores faults of the sending site.
-    pub(crate) fn link_delay(&self, sent: Transmission) -> Result<Duration, Dropped> {
-        Ok(self.retransmission_delay(&sent)? + self.slow_link_delay(&sent))
+    pub(crate) fn link_delay(&self, message: Transmission) -> Result<Duration, Dropped> {
+        Ok(self.retransmission_delay(&message)? + self.slow_link_delay(&message))
     }
 
-    fn slow_link_delay(&self, sent: &Transmission) -> Duration {
+    fn slow_link_delay(&self, message: &Transmission) -> Duration {
         let mut delay = Duration::ZERO;
         for active in &self.active {
             if let FaultEffect::Link { ends, impairment } = &active.fault.effect
                 && let LinkImpairment::Slow { added, factor } = *impairment
-                && ends.affects(sent.from, sent.to)
+                && ends.affects(message.from, message.to)
             {
                 let stretch =
-                    Duration::from_nanos_f64(sent.delay.as_nanos() as f64 * (factor - 1.0));
+                    Duration::from_nanos_f64(message.delay.as_nanos() as f64 * (factor - 1.0));
                 delay += added + stretch;
             }
         }
@@ -87,53 +87,53 @@ impl Faults<'_> {
     }
 
     /// The time until the connection sends a copy of the message that no link loses.
-    pub(crate) fn retransmission_delay(&self, sent: &Transmission) -> Result<Duration, Dropped> {
-        let mut waited = Duration::ZERO;
+    pub(crate) fn retransmission_delay(&self, message: &Transmission) -> Result<Duration, Dropped> {
+        let mut elapsed = Duration::ZERO;
         let mut losses = 0;
         while self
             .active
             .iter()
-            .any(|active| self.loses(active, sent, losses, waited))
+            .any(|active| self.drops_attempt(active, message, losses, elapsed))
         {
-            waited += retransmission_timeout(losses);
+            elapsed += retransmission_timeout(losses);
             losses += 1;
-            if waited > sent.patience {
+            if elapsed > message.retransmit_limit {
                 return Err(Dropped);
             }
         }
-        Ok(waited)
+        Ok(elapsed)
     }
 
     /// Whether an active fault loses a message that was lost `losses` times before and is sent
     /// again after `waited`. The fault may have ended by then.
-    fn loses(
+    fn drops_attempt(
         &self,
         active: &ActiveFault,
-        sent: &Transmission,
+        message: &Transmission,
         losses: u32,
-        waited: Duration,
+        elapsed: Duration,
     ) -> bool {
         let FaultEffect::Link { ends, impairment } = &active.fault.effect else {
             return false;
         };
         let occurrence = active.occurrence as usize;
-        let has_ended = self.occurrences[occurrence].until <= sent.at + waited;
-        if has_ended || !ends.affects(sent.from, sent.to) {
+        let has_ended = self.occurrences[occurrence].until <= message.at + elapsed;
+        if has_ended || !ends.affects(message.from, message.to) {
             return false;
         }
 
         match *impairment {
             LinkImpairment::Slow { .. } => false,
             LinkImpairment::Down => true,
-            LinkImpairment::Lossy(share) => {
-                let rng_stream = Purpose::Loss
-                    .of(sent.rng_stream)
-                    .substream(sent.at.label())
+            LinkImpairment::Lossy(loss_rate) => {
+                let rng_stream = StreamLabel::Loss
+                    .stream(message.rng_stream)
+                    .substream(message.at.label())
                     .substream(self.occurrence_labels[occurrence])
-                    .substream(self.sites[sent.from].label)
-                    .substream(self.sites[sent.to].label)
+                    .substream(self.health[message.from].label)
+                    .substream(self.health[message.to].label)
                     .substream(losses.into());
-                share.occurs(rng_stream.bits())
+                loss_rate.occurs(rng_stream.bits())
             }
         }
     }

@@ -13,12 +13,12 @@ use edgelag_model::faults::{Fault, FaultEffect, LinkEnds, LinkImpairment, Occurr
 use crate::counters::FaultPeriod;
 use crate::event::FaultPhase;
 use crate::trial::{Trial, fault_stream};
-use connections::SilentConnections;
+use connections::StalledConnections;
 pub(crate) use links::{Dropped, Transmission};
 
 /// The faults of a trial.
 pub(crate) struct Faults<'a> {
-    all: &'a [Fault],
+    specs: &'a [Fault],
     /// All occurrences, sorted by fault, then by time.
     pub(crate) occurrences: Vec<Occurrence>,
     /// For each occurrence a random number, which follows from its fault and its start.
@@ -26,9 +26,9 @@ pub(crate) struct Faults<'a> {
     /// The faults that are active now.
     pub(crate) active: Vec<ActiveFault<'a>>,
     /// Connections that have not yet resumed after a link failure.
-    silent: Vec<SilentConnections<'a>>,
+    stalls: Vec<StalledConnections<'a>>,
     /// The state of each location.
-    sites: Vec<LocationHealth>,
+    health: Vec<LocationHealth>,
 }
 
 /// A fault that is active now.
@@ -65,38 +65,38 @@ struct LocationHealth {
     /// A random number, which follows from the name of the location.
     label: u64,
     /// Number of faults that take the whole location down.
-    down: u16,
+    full_outages: u16,
     /// Number of faults that take only its caches down.
-    caches_down: u16,
+    cache_outages: u16,
     /// Number of the faults of both kinds that other locations have detected.
-    detected: u16,
-    slowness: Slowness,
+    detected_outages: u16,
+    slowdown: Slowdown,
 }
 
 impl LocationHealth {
     fn healthy(label: u64) -> LocationHealth {
         LocationHealth {
             label,
-            down: 0,
-            caches_down: 0,
-            detected: 0,
-            slowness: Slowness::NONE,
+            full_outages: 0,
+            cache_outages: 0,
+            detected_outages: 0,
+            slowdown: Slowdown::NONE,
         }
     }
 
     /// Counts the beginning, the detection or the end of an outage.
-    fn change_outage(&mut self, phase: FaultPhase, caches_only: bool, was_detected: bool) {
-        let down = if caches_only {
-            &mut self.caches_down
+    fn record_outage_phase(&mut self, phase: FaultPhase, caches_only: bool, was_detected: bool) {
+        let outages = if caches_only {
+            &mut self.cache_outages
         } else {
-            &mut self.down
+            &mut self.full_outages
         };
         match phase {
-            FaultPhase::Begins => *down += 1,
-            FaultPhase::Detected => self.detected += 1,
+            FaultPhase::Starts => *outages += 1,
+            FaultPhase::Detected => self.detected_outages += 1,
             FaultPhase::Ends => {
-                *down -= 1;
-                self.detected -= u16::from(was_detected);
+                *outages -= 1;
+                self.detected_outages -= u16::from(was_detected);
             }
         }
     }
@@ -104,16 +104,16 @@ impl LocationHealth {
 
 /// The slowdown of a location.
 #[derive(Clone, Copy, Debug)]
-struct Slowness {
+struct Slowdown {
     /// Delay added to every message that leaves the location.
-    added: Duration,
+    extra_delay: Duration,
     /// Factor on the service times of its servers.
     factor: f64,
 }
 
-impl Slowness {
-    const NONE: Slowness = Slowness {
-        added: Duration::ZERO,
+impl Slowdown {
+    const NONE: Slowdown = Slowdown {
+        extra_delay: Duration::ZERO,
         factor: 1.0,
     };
 }
@@ -134,31 +134,31 @@ impl<'a> Faults<'a> {
         }
 
         let stream = trial.rng_stream.named("fault");
-        let sites = case
+        let health = case
             .locations
             .iter()
             .map(|location| LocationHealth::healthy(stream.named(&location.name).bits()))
             .collect();
 
         Some(Box::new(Faults {
-            all: &case.faults,
+            specs: &case.faults,
             occurrences: trial.faults.clone(),
             occurrence_labels,
             active: Vec::new(),
-            silent: Vec::new(),
-            sites,
+            stalls: Vec::new(),
+            health,
         }))
     }
 
     /// Updates the current effects when a fault begins, is detected, or ends.
-    pub(crate) fn change(&mut self, occurrence: u32, fault: &'a Fault, phase: FaultPhase) {
+    pub(crate) fn transition(&mut self, occurrence: u32, fault: &'a Fault, phase: FaultPhase) {
         let position = self
             .active
             .iter()
             .position(|active| active.occurrence == occurrence);
         let was_detected = position.is_some_and(|position| self.active[position].is_detected);
         match (phase, position) {
-            (FaultPhase::Begins, _) => self.active.push(ActiveFault {
+            (FaultPhase::Starts, _) => self.active.push(ActiveFault {
                 occurrence,
                 fault,
                 is_detected: false,
@@ -175,12 +175,12 @@ impl<'a> Faults<'a> {
                 at, caches_only, ..
             } => {
                 for &location in at {
-                    self.sites[location].change_outage(phase, *caches_only, was_detected);
+                    self.health[location].record_outage_phase(phase, *caches_only, was_detected);
                 }
             }
             FaultEffect::Slow { at, .. } if phase != FaultPhase::Detected => {
                 for &location in at {
-                    self.sites[location].slowness = self.total_slowness(location);
+                    self.health[location].slowdown = self.total_slowdown(location);
                 }
             }
             _ => {}
@@ -188,13 +188,13 @@ impl<'a> Faults<'a> {
     }
 
     /// The slowdown of a location by all active faults: added delays add up, factors multiply.
-    fn total_slowness(&self, location: LocationIx) -> Slowness {
-        let mut total = Slowness::NONE;
+    fn total_slowdown(&self, location: LocationIx) -> Slowdown {
+        let mut total = Slowdown::NONE;
         for active in &self.active {
             if let FaultEffect::Slow { at, added, factor } = &active.fault.effect
                 && at.contains(&location)
             {
-                total.added += *added;
+                total.extra_delay += *added;
                 total.factor *= factor;
             }
         }
@@ -216,7 +216,7 @@ impl<'a> Faults<'a> {
     }
 
     /// The next time, now or later, at which a whole location goes down.
-    pub(crate) fn goes_down(&self, location: LocationIx, now: Time) -> Option<Time> {
+    pub(crate) fn next_outage(&self, location: LocationIx, now: Time) -> Option<Time> {
         self.next_start(now, |effect| match effect {
             FaultEffect::Site {
                 at,
@@ -231,17 +231,17 @@ impl<'a> Faults<'a> {
     pub(crate) fn next_start(
         &self,
         now: Time,
-        is_meant: impl Fn(&FaultEffect) -> bool,
+        predicate: impl Fn(&FaultEffect) -> bool,
     ) -> Option<Time> {
         (0..)
-            .zip(self.all)
-            .filter(|(_, fault)| is_meant(&fault.effect))
-            .filter_map(|(index, _)| self.next_start_of(index, now))
+            .zip(self.specs)
+            .filter(|(_, fault)| predicate(&fault.effect))
+            .filter_map(|(index, _)| self.next_start_for(index, now))
             .min()
     }
 
     /// As [`Faults::next_start`], for the fault with this index.
-    fn next_start_of(&self, fault: u16, now: Time) -> Option<Time> {
+    fn next_start_for(&self, fault: u16, now: Time) -> Option<Time> {
         let first = self
             .occurrences
             .partition_point(|occurrence| (occurrence.fault, occurrence.from) < (fault, now));
@@ -250,7 +250,7 @@ impl<'a> Faults<'a> {
     }
 
     /// When the stream of changes to a namespace can send a change that is due at `at`.
-    pub(crate) fn sends_change(&self, to: NamespaceIx, at: Time) -> Time {
+    pub(crate) fn change_send_time(&self, to: NamespaceIx, at: Time) -> Time {
         self.after_pauses(at, |effect| match effect {
             FaultEffect::ChangeStreams { namespaces } => namespaces.contains(&to),
             _ => false,
@@ -263,28 +263,28 @@ impl<'a> Faults<'a> {
         let mut pauses: Vec<&Occurrence> = self
             .occurrences
             .iter()
-            .filter(|occurrence| is_pause(&self.all[usize::from(occurrence.fault)].effect))
+            .filter(|occurrence| is_pause(&self.specs[usize::from(occurrence.fault)].effect))
             .collect();
         pauses.sort_by_key(|pause| pause.from);
 
         // One pause can end within the next.
-        let mut resumes = at;
+        let mut resumes_at = at;
         for pause in pauses {
-            if pause.from <= resumes {
-                resumes = resumes.max(pause.until);
+            if pause.from <= resumes_at {
+                resumes_at = resumes_at.max(pause.until);
             }
         }
-        resumes
+        resumes_at
     }
 
     /// Whether a whole location is down.
     pub(crate) fn is_down(&self, location: LocationIx) -> bool {
-        self.sites[location].down > 0
+        self.health[location].full_outages > 0
     }
 
     pub(crate) fn are_caches_down(&self, location: LocationIx) -> bool {
-        let site = &self.sites[location];
-        site.down + site.caches_down > 0
+        let health = &self.health[location];
+        health.full_outages + health.cache_outages > 0
     }
 
     /// Whether a link fault drops all messages from one location to another.
@@ -293,25 +293,18 @@ impl<'a> Faults<'a> {
     }
 
     /// Whether two locations can exchange messages in both directions.
-    pub(crate) fn are_connected(&self, one: LocationIx, other: LocationIx) -> bool {
-        !self.is_partitioned(one, other) && !self.is_partitioned(other, one)
+    pub(crate) fn are_connected(&self, a: LocationIx, b: LocationIx) -> bool {
+        !self.is_partitioned(a, b) && !self.is_partitioned(b, a)
     }
 
     /// Whether a link failure between two locations has ended `since` some time, and less than its
     /// detection time ago.
-    pub(crate) fn is_healing(
-        &self,
-        one: LocationIx,
-        other: LocationIx,
-        since: Time,
-        now: Time,
-    ) -> bool {
+    pub(crate) fn is_healing(&self, a: LocationIx, b: LocationIx, since: Time, now: Time) -> bool {
         self.occurrences.iter().any(|occurrence| {
-            let fault = &self.all[usize::from(occurrence.fault)];
+            let fault = &self.specs[usize::from(occurrence.fault)];
             occurrence.until > since
                 && (occurrence.until..occurrence.until + fault.detection_time).contains(&now)
-                && failed_links(fault)
-                    .is_some_and(|ends| ends.affects(one, other) || ends.affects(other, one))
+                && failed_links(fault).is_some_and(|ends| ends.affects(a, b) || ends.affects(b, a))
         })
     }
 
@@ -326,22 +319,22 @@ impl<'a> Faults<'a> {
 
     /// Whether a detected link fault drops all messages between two locations in at least one
     /// direction.
-    pub(crate) fn is_partition_detected(&self, one: LocationIx, other: LocationIx) -> bool {
+    pub(crate) fn is_partition_detected(&self, a: LocationIx, b: LocationIx) -> bool {
         self.active
             .iter()
             .filter(|active| active.is_detected)
-            .any(|active| active.cuts(one, other) || active.cuts(other, one))
+            .any(|active| active.cuts(a, b) || active.cuts(b, a))
     }
 
     /// Whether the location `from` avoids the caches at `location`, because it knows that they are
     /// down or unreachable.
     pub(crate) fn is_avoided(&self, from: LocationIx, location: LocationIx) -> bool {
-        self.sites[location].detected > 0 || self.is_partition_detected(from, location)
+        self.health[location].detected_outages > 0 || self.is_partition_detected(from, location)
     }
 
     /// Whether the location `from` knows that another one is down as a whole, or unreachable.
-    pub(crate) fn is_known_lost(&self, from: LocationIx, location: LocationIx) -> bool {
-        let is_known_down = self.is_down(location) && self.sites[location].detected > 0;
+    pub(crate) fn is_known_unavailable(&self, from: LocationIx, location: LocationIx) -> bool {
+        let is_known_down = self.is_down(location) && self.health[location].detected_outages > 0;
         is_known_down || self.is_partition_detected(from, location)
     }
 
@@ -354,26 +347,26 @@ impl<'a> Faults<'a> {
 
     /// Delay added to every message that leaves a location.
     pub(crate) fn added_delay(&self, location: LocationIx) -> Duration {
-        self.sites[location].slowness.added
+        self.health[location].slowdown.extra_delay
     }
 
     /// The service time at a location, if it is `normal` without faults.
-    pub(crate) fn slowed_service(&self, location: LocationIx, normal: Duration) -> Duration {
-        match self.sites[location].slowness.factor {
-            1.0 => normal,
-            factor => normal.mul_f64(factor),
+    pub(crate) fn scale_service_time(&self, location: LocationIx, base: Duration) -> Duration {
+        match self.health[location].slowdown.factor {
+            1.0 => base,
+            factor => base.mul_f64(factor),
         }
     }
 }
 
 /// The offsets and drifts of all clock faults of a case. Their locations and start times are
 /// placeholders.
-pub(crate) fn wrong_clocks(case: &Case) -> impl Iterator<Item = ClockFault> + '_ {
+pub(crate) fn clock_faults(case: &Case) -> impl Iterator<Item = ClockFault> + '_ {
     case.faults.iter().filter_map(|fault| match fault.effect {
         FaultEffect::Clock { ahead, drift, .. } => Some(ClockFault {
             location: LocationIx::from_position(0),
-            since: Time::ZERO,
-            ahead,
+            starts_at: Time::ZERO,
+            offset_nanos: ahead,
             drift,
         }),
         _ => None,

@@ -4,44 +4,50 @@ use edgelag_base::{NamespaceIx, Probability, RngStream};
 use edgelag_model::faults::FaultEffect;
 
 use super::Faults;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// An active fault that makes a store answer with errors.
 struct ErrorSource {
-    share: Probability,
+    error_rate: Probability,
     /// The label of its occurrence, so that several faults draw independently.
     label: u64,
 }
 
 impl Faults<'_> {
     /// Whether a request with this random stream gets an error if it reaches its coordinator now.
-    pub(crate) fn answers_with_error(&self, namespace: NamespaceIx, request: RngStream) -> bool {
+    pub(crate) fn injects_error(&self, namespace: NamespaceIx, request: RngStream) -> bool {
         self.error_sources(namespace).any(|source| {
-            let draw = Purpose::StoreError.of(request).substream(source.label);
-            source.share.occurs(draw.bits())
+            let draw = StreamLabel::StoreError
+                .stream(request)
+                .substream(source.label);
+            source.error_rate.occurs(draw.bits())
         })
     }
 
     /// Whether some requests to the replicas of a namespace get an error now.
-    pub(crate) fn may_answer_with_error(&self, namespace: NamespaceIx) -> bool {
+    pub(crate) fn may_inject_error(&self, namespace: NamespaceIx) -> bool {
         self.error_sources(namespace)
-            .any(|source| source.share != Probability::ZERO)
+            .any(|source| source.error_rate != Probability::ZERO)
     }
 
     /// Whether all requests to the replicas of a namespace get an error now.
-    pub(crate) fn answers_only_with_errors(&self, namespace: NamespaceIx) -> bool {
+    pub(crate) fn always_injects_error(&self, namespace: NamespaceIx) -> bool {
         self.error_sources(namespace)
-            .any(|source| source.share == Probability::ONE)
+            .any(|source| source.error_rate == Probability::ONE)
     }
 
     fn error_sources(&self, namespace: NamespaceIx) -> impl Iterator<Item = ErrorSource> {
         self.active.iter().filter_map(move |active| {
-            let FaultEffect::StoreErrors { namespaces, share } = &active.fault.effect else {
+            let FaultEffect::StoreErrors {
+                namespaces,
+                error_rate: share,
+            } = &active.fault.effect
+            else {
                 return None;
             };
             if namespaces.contains(&namespace) {
                 Some(ErrorSource {
-                    share: *share,
+                    error_rate: *share,
                     label: self.occurrence_labels[active.occurrence as usize],
                 })
             } else {

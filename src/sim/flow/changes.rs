@@ -5,11 +5,11 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{KeyId, PopulationIx, Version};
+use edgelag_base::{ClientGroupIx, KeyId, Version};
 use edgelag_model::case::{Case, FlowStep, Item, ItemKey};
 
 use crate::group::ReplicaGroup;
-use crate::request_record::{ChangeNumber, PartOfChange};
+use crate::request_record::{ChangeNumber, ChangePart};
 
 /// One key of an item, as far as it changes together with another.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -49,27 +49,27 @@ pub(crate) struct Changes {
 
 impl Changes {
     /// The number for a flow that begins now.
-    pub(crate) fn begin(&mut self) -> ChangeNumber {
+    pub(crate) fn allocate(&mut self) -> ChangeNumber {
         self.latest = self.latest.next();
         self.latest
     }
 
     /// The change to which a version of the key belongs. One that was written alone belongs to the
     /// last change before it.
-    pub(crate) fn change_of(
+    pub(crate) fn change_for(
         &self,
         groups: &[ReplicaGroup],
         link: Link,
         version: Version,
     ) -> ChangeNumber {
-        let versions = self.versions_of(link);
+        let versions = self.versions_for(link);
         let count = count_up_to(versions, groups, link, version);
         let last = versions[..count].last();
         last.map_or(ChangeNumber::INITIAL, |last| last.change)
     }
 
     /// The first version that a change has given the key; `None` if it has not written it yet.
-    pub(crate) fn version_of(&self, link: Link, change: ChangeNumber) -> Option<Version> {
+    pub(crate) fn first_version(&self, link: Link, change: ChangeNumber) -> Option<Version> {
         if change == ChangeNumber::INITIAL {
             return Some(Version::present(0));
         }
@@ -84,14 +84,14 @@ impl Changes {
         link: Link,
         change: ChangeNumber,
     ) -> Option<Version> {
-        let versions = self.versions_of(link);
-        let earlier = match self.version_of(link, change) {
-            Some(own) => count_up_to(versions, groups, link, own),
+        let versions = self.versions_for(link);
+        let start = match self.first_version(link, change) {
+            Some(version) => count_up_to(versions, groups, link, version),
             // Only changes that overlap in time are out of order.
             None => versions.partition_point(|linked| linked.change < change),
         };
 
-        let next = versions[earlier..]
+        let next = versions[start..]
             .iter()
             .find(|linked| linked.change != change);
         Some(next?.version)
@@ -99,19 +99,19 @@ impl Changes {
 
     /// The versions that each change has written.
     pub(crate) fn by_change(&self) -> FxHashMap<(Link, ChangeNumber), Vec<Version>> {
-        let mut written: FxHashMap<_, Vec<Version>> = FxHashMap::default();
+        let mut versions_by_change: FxHashMap<_, Vec<Version>> = FxHashMap::default();
         for (&link, versions) in &self.versions {
             for linked in versions {
-                written
+                versions_by_change
                     .entry((link, linked.change))
                     .or_default()
                     .push(linked.version);
             }
         }
-        written
+        versions_by_change
     }
 
-    fn versions_of(&self, link: Link) -> &[LinkedVersion] {
+    fn versions_for(&self, link: Link) -> &[LinkedVersion] {
         self.versions.get(&link).map_or(&[], Vec::as_slice)
     }
 }
@@ -124,7 +124,7 @@ fn count_up_to(
     version: Version,
 ) -> usize {
     let origin = &groups[link.key.origin];
-    let key = link.key.of_item(link.item);
+    let key = link.key.for_item(link.item);
 
     let ordinal = origin.commits.ordinal(key, version);
     versions.partition_point(|linked| origin.commits.ordinal(key, linked.version) <= ordinal)
@@ -137,25 +137,28 @@ impl Changes {
         &mut self,
         case: &Case,
         groups: &[ReplicaGroup],
-        writer: PopulationIx,
-        part: PartOfChange,
+        writer: ClientGroupIx,
+        part: ChangePart,
         key: KeyId,
         version: Version,
     ) {
-        let Some(step) = case.populations[writer].step else {
+        let Some(step) = case.client_groups[writer].step else {
             return;
         };
         let flow = &case.flows[step.flow];
-        let written = flow.steps[step.index].key;
+        let written_key = flow.steps[step.index].key;
 
         // A step with fewer keys does not write this item.
-        let PartOfChange { change, nth } = part;
-        let is_linked = |other: &&FlowStep| other.key != written && nth < other.keys;
+        let ChangePart {
+            change,
+            key_index: nth,
+        } = part;
+        let is_linked = |other: &&FlowStep| other.key != written_key && nth < other.keys;
 
         for other in flow.writing_steps().filter(is_linked) {
             let link = Link {
-                item: written.item_of(key),
-                key: written,
+                item: written_key.item_for(key),
+                key: written_key,
                 other: other.key,
             };
             self.first_versions.entry((link, change)).or_insert(version);

@@ -12,7 +12,7 @@ use crate::requests::Response;
 
 /// What one read of a step has to find.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum Wanted {
+pub(crate) enum RequiredVersion {
     /// The version that an earlier step wrote or saw, of the same key.
     Version(Version),
     /// The version that this change gives the key of the link. It may not have written it yet.
@@ -21,7 +21,7 @@ pub(crate) enum Wanted {
 
 /// How the response to a read compares with what was wanted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Found {
+pub(crate) enum VersionMatch {
     Older,
     Same,
     Newer,
@@ -37,44 +37,48 @@ pub(crate) struct FlowChecker<'w> {
 
 impl FlowChecker<'_> {
     /// What the current step of a flow requires of the key of its `nth` item; `None` if nothing.
-    pub(crate) fn wanted(&self, running: &RunningFlow, nth: usize) -> Option<Wanted> {
+    pub(crate) fn required_version(
+        &self,
+        running: &RunningFlow,
+        nth: usize,
+    ) -> Option<RequiredVersion> {
         let steps = &self.case.flows[running.flow].steps;
         let step = &steps[running.step()];
-        let earlier = step.requirement?.step;
+        let earlier_step = step.requirement?.step;
         if self.case.updates_at_owner(step) {
             return None;
         }
 
         // The earlier step may have had fewer keys.
-        let version = *running.versions[earlier].get(nth)?;
-        if steps[earlier].key == step.key {
-            return Some(Wanted::Version(version));
+        let version = *running.versions[earlier_step].get(nth)?;
+        if steps[earlier_step].key == step.key {
+            return Some(RequiredVersion::Version(version));
         }
 
         let link = Link {
             item: running.items[step.item_draw][nth],
             key: step.key,
-            other: steps[earlier].key,
+            other: steps[earlier_step].key,
         };
         let changes = self.changes;
-        let change = changes.change_of(self.groups, link.reversed(), version);
+        let change = changes.change_for(self.groups, link.reversed(), version);
 
         // A value that was deleted alone, or has expired, refers to nothing.
-        let written = changes.version_of(link.reversed(), change);
-        if written.is_some_and(|written| is_removed(version, written)) {
+        let written_version = changes.first_version(link.reversed(), change);
+        if written_version.is_some_and(|written_version| is_removed(version, written_version)) {
             return None;
         }
-        Some(Wanted::Change(link, change))
+        Some(RequiredVersion::Change(link, change))
     }
 
     /// The oldest version that is not older than what is wanted; `None` if there is none yet.
-    pub(crate) fn oldest_sufficient(&self, wanted: Wanted) -> Option<Version> {
-        let version = match wanted {
-            Wanted::Version(version) => version,
-            Wanted::Change(link, change) => {
+    pub(crate) fn oldest_sufficient(&self, required: RequiredVersion) -> Option<Version> {
+        let version = match required {
+            RequiredVersion::Version(version) => version,
+            RequiredVersion::Change(link, change) => {
                 let changes = self.changes;
-                let own = changes.version_of(link, change);
-                own.or_else(|| changes.successor(self.groups, link, change))?
+                let written_version = changes.first_version(link, change);
+                written_version.or_else(|| changes.successor(self.groups, link, change))?
             }
         };
         // An expired value keeps its number.
@@ -83,33 +87,37 @@ impl FlowChecker<'_> {
 
     /// Compares the response to a read with what was wanted. "Not found" is newer than the value
     /// that has expired or was deleted.
-    pub(crate) fn compare_response(&self, read: &Response, wanted: Wanted) -> Found {
-        if self.finds_removed(read, wanted) {
-            return Found::Newer;
+    pub(crate) fn compare_response(
+        &self,
+        read: &Response,
+        required: RequiredVersion,
+    ) -> VersionMatch {
+        if self.observes_removal(read, required) {
+            return VersionMatch::Newer;
         }
         self.compare_version(
             read.operation.namespace,
             read.operation.key,
             read.version_read(),
-            wanted,
+            required,
         )
     }
 
     /// Whether the wanted value has expired or was deleted, without another change.
-    pub(super) fn finds_removed(&self, read: &Response, wanted: Wanted) -> bool {
-        let response = read.version_read();
-        let value = match wanted {
-            Wanted::Version(version) => Some(version),
-            Wanted::Change(link, change) => self.changes.version_of(link, change),
+    pub(super) fn observes_removal(&self, read: &Response, required: RequiredVersion) -> bool {
+        let read_version = read.version_read();
+        let value = match required {
+            RequiredVersion::Version(version) => Some(version),
+            RequiredVersion::Change(link, change) => self.changes.first_version(link, change),
         };
 
-        value.is_some_and(|value| is_removed(response, value))
+        value.is_some_and(|value| is_removed(read_version, value))
             && self.compare_version(
                 read.operation.namespace,
                 read.operation.key,
-                response,
-                wanted,
-            ) == Found::Same
+                read_version,
+                required,
+            ) == VersionMatch::Same
     }
 
     /// Compares a version of a key with what is wanted.
@@ -118,33 +126,39 @@ impl FlowChecker<'_> {
         &self,
         namespace: NamespaceIx,
         key: KeyId,
-        response: Version,
-        wanted: Wanted,
-    ) -> Found {
-        match wanted {
-            Wanted::Version(version) => {
-                let state = &self.groups[namespace];
-                if response.number() == version.number() {
-                    Found::Same
-                } else if state.sees(key, response, version) {
-                    Found::Newer
+        read_version: Version,
+        required: RequiredVersion,
+    ) -> VersionMatch {
+        match required {
+            RequiredVersion::Version(version) => {
+                let group = &self.groups[namespace];
+                if read_version.number() == version.number() {
+                    VersionMatch::Same
+                } else if group.sees(key, read_version, version) {
+                    VersionMatch::Newer
                 } else {
-                    Found::Older
+                    VersionMatch::Older
                 }
             }
-            Wanted::Change(link, change) => {
+            RequiredVersion::Change(link, change) => {
                 let changes = self.changes;
-                let found = changes.change_of(self.groups, link, response);
-                if found == change {
-                    return Found::Same;
+                let read_change = changes.change_for(self.groups, link, read_version);
+                if read_change == change {
+                    return VersionMatch::Same;
                 }
 
                 // Changes can overtake one another, so the order of this key's writes decides.
-                let is_newer = match changes.version_of(link, change) {
-                    Some(own) => self.groups[link.key.origin].sees(key, response, own),
-                    None => found > change,
+                let is_newer = match changes.first_version(link, change) {
+                    Some(written_version) => {
+                        self.groups[link.key.origin].sees(key, read_version, written_version)
+                    }
+                    None => read_change > change,
                 };
-                if is_newer { Found::Newer } else { Found::Older }
+                if is_newer {
+                    VersionMatch::Newer
+                } else {
+                    VersionMatch::Older
+                }
             }
         }
     }
@@ -157,12 +171,15 @@ impl FlowChecker<'_> {
     pub(crate) fn time_since_replaced(
         &self,
         read: &Response,
-        wanted: Wanted,
+        required: RequiredVersion,
         step: &FlowStep,
     ) -> Duration {
-        let mut looked = read.snapshot.read_at;
-        if step.requirement.is_some_and(|it| it.by_version) {
-            looked = looked.max(read.operation.invoked);
+        let mut observed_at = read.result.read_at;
+        if step
+            .requirement
+            .is_some_and(|requirement| requirement.by_version)
+        {
+            observed_at = observed_at.max(read.operation.started_at);
         }
 
         // The origin has all versions that were issued, also those that have not committed.
@@ -171,20 +188,23 @@ impl FlowChecker<'_> {
             .commits
             .live_ledger()
             .expect("one version is required");
-        let replaced = if self.finds_removed(read, wanted) {
-            let response = read.version_read();
-            let expired = origin.expiry(read.operation.key, Version::present(response.number()));
-            if expired != Time::NEVER {
+        let replaced_at = if self.observes_removal(read, required) {
+            let read_version = read.version_read();
+            let expires_at =
+                origin.expiry(read.operation.key, Version::present(read_version.number()));
+            if expires_at != Time::NEVER {
                 return read
                     .operation
-                    .invoked
-                    .since(expired.min(read.operation.invoked));
+                    .started_at
+                    .since(expires_at.min(read.operation.started_at));
             }
-            ledger.reached_at(read.operation.key, response)
+            ledger.reached_at(read.operation.key, read_version)
         } else {
-            match wanted {
-                Wanted::Version(version) => ledger.replaced_at(read.operation.key, version),
-                Wanted::Change(link, change) => {
+            match required {
+                RequiredVersion::Version(version) => {
+                    ledger.superseded_at(read.operation.key, version)
+                }
+                RequiredVersion::Change(link, change) => {
                     let next = self.changes.successor(self.groups, link, change);
                     next.map_or(Time::NEVER, |next| {
                         ledger.reached_at(read.operation.key, next)
@@ -193,12 +213,12 @@ impl FlowChecker<'_> {
             }
         };
         // The read can be ahead of the commit.
-        looked.since(replaced.min(looked))
+        observed_at.since(replaced_at.min(observed_at))
     }
 }
 
 /// Whether `found` says "not found" where `value` had put a value. A key that has never existed was
 /// not removed.
-fn is_removed(found: Version, value: Version) -> bool {
-    found.is_absent() && found.number() > 0 && !value.is_absent()
+fn is_removed(read_version: Version, written_version: Version) -> bool {
+    read_version.is_absent() && read_version.number() > 0 && !written_version.is_absent()
 }

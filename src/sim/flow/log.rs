@@ -8,8 +8,8 @@ use edgelag_model::case::FlowFailure;
 use super::changes::Changes;
 use super::checker::FlowChecker;
 use crate::flow::changes::Link;
-use crate::flow::checker::{Found, Wanted};
-use crate::flow::{EndedPart, RunningFlow};
+use crate::flow::checker::{RequiredVersion, VersionMatch};
+use crate::flow::{FinishedPart, RunningFlow};
 use crate::request_record::{ChangeNumber, HistoryIx};
 use crate::session::history::{ChangeVersions, FailedFlow, Record};
 
@@ -23,7 +23,7 @@ pub(crate) struct FlowLog {
 
 struct LoggedPart {
     step: usize,
-    ended: EndedPart,
+    result: FinishedPart,
     record: HistoryIx,
 }
 
@@ -50,47 +50,52 @@ struct Culprit {
 
 impl FlowLog {
     /// Notes an operation of the current step of a flow, with its position in the history.
-    pub(crate) fn add(&mut self, running: &RunningFlow, ended: EndedPart, record: HistoryIx) {
+    pub(crate) fn record_part(
+        &mut self,
+        running: &RunningFlow,
+        result: FinishedPart,
+        record: HistoryIx,
+    ) {
         let parts = self.running.entry(running.change).or_default();
         parts.push(LoggedPart {
             step: running.step(),
-            ended,
+            result,
             record,
         });
     }
 
     /// Forgets a flow that has ended, unless it is `failed`.
-    pub(crate) fn end(
+    pub(crate) fn finish(
         &mut self,
         checker: FlowChecker,
-        ended: &RunningFlow,
-        failed: Option<FlowFailure>,
+        instance: &RunningFlow,
+        failure: Option<FlowFailure>,
     ) {
-        let parts = self.running.remove(&ended.change);
-        let (Some(parts), Some(cause)) = (parts, failed) else {
+        let parts = self.running.remove(&instance.change);
+        let (Some(parts), Some(cause)) = (parts, failure) else {
             return;
         };
 
-        let steps = &checker.case.flows[ended.flow].steps;
-        let last_attempt = &parts[parts.len() - usize::from(steps[ended.step()].keys)..];
+        let steps = &checker.case.flows[instance.flow].steps;
+        let last_attempt = &parts[parts.len() - usize::from(steps[instance.step()].keys)..];
         let culprit = last_attempt
             .iter()
-            .filter_map(|part| checker.as_culprit(ended, &part.ended, cause))
+            .filter_map(|part| checker.as_culprit(instance, &part.result, cause))
             .max_by_key(|culprit| culprit.keep_needed)
             .expect("a key has broken the flow");
 
-        let mut attempts = vec![Vec::new(); ended.step() + 1];
+        let mut attempts = vec![Vec::new(); instance.step() + 1];
         for part in &parts {
             // A step with fewer keys lacks that item, but has the flow's own.
             let has_item = culprit.nth < usize::from(steps[part.step].keys);
-            if part.ended.nth == if has_item { culprit.nth } else { 0 } {
+            if part.result.nth == if has_item { culprit.nth } else { 0 } {
                 attempts[part.step].push(part.record);
             }
         }
 
         self.failed.push(LoggedFlow {
-            flow: ended.flow,
-            weight: ended.weight,
+            flow: instance.flow,
+            weight: instance.weight,
             attempts,
             culprit,
         });
@@ -102,36 +107,41 @@ impl FlowLog {
         changes: &Changes,
         records: &[Record],
     ) -> Vec<FailedFlow> {
-        let written = changes.by_change();
-        let versions = |link, change| written.get(&(link, change)).cloned().unwrap_or_default();
-        let records_of = |attempts: &Vec<HistoryIx>| {
+        let versions_by_change = changes.by_change();
+        let versions = |link, change| {
+            versions_by_change
+                .get(&(link, change))
+                .cloned()
+                .unwrap_or_default()
+        };
+        let resolve_records = |attempts: &Vec<HistoryIx>| {
             let indices = attempts.iter().map(|index| index.0 as usize);
             indices.map(|index| records[index]).collect()
         };
 
-        let mut failed = Vec::new();
-        for mut logged in self.failed {
-            let culprit = logged.culprit;
+        let mut failed_flows = Vec::new();
+        for mut entry in self.failed {
+            let culprit = entry.culprit;
             if let Some(base) = culprit.base
-                && let Some(last) = logged.attempts.iter_mut().flatten().next_back()
+                && let Some(last) = entry.attempts.iter_mut().flatten().next_back()
             {
                 *last = find_get(records, *last, base);
             }
 
-            failed.push(FailedFlow {
-                flow: logged.flow,
-                weight: logged.weight,
+            failed_flows.push(FailedFlow {
+                flow: entry.flow,
+                weight: entry.weight,
                 cause: culprit.cause,
-                attempts: logged.attempts.iter().map(records_of).collect(),
-                keep_needed: culprit.keep_needed,
+                attempts: entry.attempts.iter().map(resolve_records).collect(),
+                required_retention: culprit.keep_needed,
                 was_removed: culprit.was_removed,
                 change: culprit.change.map(|(link, change)| ChangeVersions {
-                    of_earlier_key: versions(link.reversed(), change),
-                    of_last_key: versions(link, change),
+                    earlier_key: versions(link.reversed(), change),
+                    last_key: versions(link, change),
                 }),
             });
         }
-        failed
+        failed_flows
     }
 }
 
@@ -141,7 +151,7 @@ fn find_get(records: &[Record], put: HistoryIx, base: Version) -> HistoryIx {
     let put = put.0 as usize;
     let get = records[..put].iter().rposition(|record| {
         subject(record) == subject(&records[put])
-            && !record.writes()
+            && !record.is_write()
             && record.known_version() == Some(base)
     });
     HistoryIx(get.expect("every put follows a recorded get") as u32)
@@ -151,11 +161,11 @@ impl FlowChecker<'_> {
     /// `None` unless this part of the last attempt is a reason for `cause`.
     fn as_culprit(
         &self,
-        ended: &RunningFlow,
-        part: &EndedPart,
+        instance: &RunningFlow,
+        part: &FinishedPart,
         cause: FlowFailure,
     ) -> Option<Culprit> {
-        let EndedPart { nth, response } = part;
+        let FinishedPart { nth, response } = part;
         let mut culprit = Culprit {
             cause,
             nth: *nth,
@@ -165,30 +175,30 @@ impl FlowChecker<'_> {
             change: None,
         };
         if cause == FlowFailure::Error {
-            return response.snapshot.failure.map(|_| culprit);
+            return response.result.failure.map(|_| culprit);
         }
 
-        let wanted = self.wanted(ended, *nth)?;
-        let found = self.compare_response(response, wanted);
-        match (cause, found) {
-            (FlowFailure::TooNew, Found::Newer) => {
-                let step = &self.case.flows[ended.flow].steps[ended.step()];
-                culprit.keep_needed = Some(self.time_since_replaced(response, wanted, step));
+        let required = self.required_version(instance, *nth)?;
+        let comparison = self.compare_response(response, required);
+        match (cause, comparison) {
+            (FlowFailure::TooNew, VersionMatch::Newer) => {
+                let step = &self.case.flows[instance.flow].steps[instance.step()];
+                culprit.keep_needed = Some(self.time_since_replaced(response, required, step));
             }
-            (FlowFailure::TooOld | FlowFailure::ReadYourWrites, Found::Older) => {}
+            (FlowFailure::TooOld | FlowFailure::ReadYourWrites, VersionMatch::Older) => {}
             _ => return None,
         }
 
         culprit.base = response.operation.base;
-        culprit.was_removed = self.finds_removed(response, wanted);
-        if let Wanted::Change(link, mut change) = wanted
+        culprit.was_removed = self.observes_removal(response, required);
+        if let RequiredVersion::Change(link, mut change) = required
             && !culprit.was_removed
         {
-            if found == Found::Newer {
+            if comparison == VersionMatch::Newer {
                 let changes = self.changes;
                 let next = changes.successor(self.groups, link, change);
-                let next = next.unwrap_or(response.snapshot.version);
-                change = changes.change_of(self.groups, link, next);
+                let next = next.unwrap_or(response.result.version);
+                change = changes.change_for(self.groups, link, next);
             }
             culprit.change = Some((link, change));
         }

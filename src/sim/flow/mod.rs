@@ -12,7 +12,7 @@ use edgelag_model::case::{Case, FlowSession, FlowStep, Item, TimeGrid};
 use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
-use crate::counters::{FlowTally, Segmented};
+use crate::counters::{FlowCounters, Segmented};
 use crate::event::{ClosedLoopId, FlowId};
 use crate::flow::changes::Changes;
 use crate::flow::log::FlowLog;
@@ -22,7 +22,7 @@ use crate::request_record::ChangeNumber;
 use crate::requests::{Response, RowTtls};
 use crate::session::users::Users;
 use crate::trial::arrival::sub_cache;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// All flows of a trial.
 #[derive(Default)]
@@ -30,7 +30,7 @@ pub(crate) struct Flows {
     pub(crate) running: IdSlab<FlowId, RunningFlow>,
     pub(crate) changes: Changes,
     /// In the order of [`Case::flows`].
-    pub(crate) tallies: Vec<Segmented<FlowTally>>,
+    pub(crate) counters: Vec<Segmented<FlowCounters>>,
     /// `None` unless the trial is recorded.
     pub(crate) log: Option<Box<FlowLog>>,
 }
@@ -38,7 +38,7 @@ pub(crate) struct Flows {
 impl Flows {
     pub(crate) fn new(case: &Case, grid: &Arc<TimeGrid>) -> Flows {
         Flows {
-            tallies: FlowTally::per_flow(case, grid),
+            counters: FlowCounters::per_flow(case, grid),
             ..Flows::default()
         }
     }
@@ -49,13 +49,13 @@ impl Flows {
 pub(crate) struct RunningFlow {
     pub(crate) flow: FlowIx,
     /// Its arrival.
-    pub(crate) began: Time,
+    pub(crate) started_at: Time,
     /// How many measured flows it stands for; 0 if it is not measured.
     pub(crate) weight: u64,
     /// For how many flows of the same key it stands; 1 unless a sample thins them.
     pub(crate) thinning: u64,
     /// Where its first step entered.
-    pub(crate) entered_at: LocationIx,
+    pub(crate) entry_location: LocationIx,
     /// Its user, if the clients have sessions.
     pub(crate) user: Option<ClientId>,
     /// The session and the client of each step so far. Empty without a `user`.
@@ -95,12 +95,12 @@ impl RunningFlow {
     ) {
         let Some(user) = self.user else { return };
 
-        let session = step.session(self.entered_at, location);
+        let session = step.session(self.entry_location, location);
         let client = match self.sessions.iter().find(|(other, _)| *other == session) {
             Some(&(_, client)) => client,
             None => {
                 users
-                    .anonymous(step.population, user.home, self.began)
+                    .anonymous(step.client_group, user.home, self.started_at)
                     .client
             }
         };
@@ -112,7 +112,7 @@ impl RunningFlow {
 #[derive(Debug)]
 pub(crate) struct Attempt {
     /// When it begins.
-    pub(crate) at: Time,
+    pub(crate) starts_at: Time,
     pub(crate) location: LocationIx,
     /// The stream of its first key. It also decides what all keys share: the access delays, and the
     /// process that handles them.
@@ -120,43 +120,43 @@ pub(crate) struct Attempt {
     /// The stream of the first attempt at the step, from which that of the next step derives.
     pub(crate) first_stream: RngStream,
     /// The number of attempts at the step before this one.
-    pub(crate) earlier: u8,
+    pub(crate) prior_attempts: u8,
     /// Where its reads go, if it is the last resort.
     pub(crate) fallback: Option<StrongRead>,
     pub(crate) request: StepRequest,
     /// The operations that were answered or have failed for good.
-    pub(crate) ended: Vec<EndedPart>,
+    pub(crate) finished_parts: Vec<FinishedPart>,
 }
 
 impl Attempt {
     /// The first attempt at a step.
     pub(crate) fn first(
-        at: Time,
+        starts_at: Time,
         location: LocationIx,
         rng_stream: RngStream,
         request: StepRequest,
     ) -> Attempt {
         Attempt {
-            at,
+            starts_at,
             location,
             rng_stream,
             first_stream: rng_stream,
-            earlier: 0,
+            prior_attempts: 0,
             fallback: None,
             request,
-            ended: Vec::new(),
+            finished_parts: Vec::new(),
         }
     }
 
     /// The next attempt at the same step.
-    pub(crate) fn repeated(&self, case: &Case, step: &FlowStep, at: Time) -> Attempt {
-        let rng_stream = Purpose::RepeatedStep.of(self.rng_stream);
+    pub(crate) fn retry(&self, case: &Case, step: &FlowStep, starts_at: Time) -> Attempt {
+        let rng_stream = StreamLabel::RepeatedStep.stream(self.rng_stream);
         Attempt {
-            at,
+            starts_at,
             rng_stream,
-            earlier: self.earlier + 1,
+            prior_attempts: self.prior_attempts + 1,
             request: StepRequest::new(case, step, rng_stream),
-            ended: Vec::new(),
+            finished_parts: Vec::new(),
             ..*self
         }
     }
@@ -164,7 +164,7 @@ impl Attempt {
 
 /// The operation on one key of a step, with its result.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct EndedPart {
+pub(crate) struct FinishedPart {
     /// The position of its item in [`RunningFlow::items`].
     pub(crate) nth: usize,
     pub(crate) response: Response,

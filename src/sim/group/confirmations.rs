@@ -2,14 +2,14 @@
 //! confirmation at a time, as in etcd: reads that arrive meanwhile wait, and share the next one.
 
 use edgelag_base::{Duration, LocationIx, Time};
-use edgelag_model::replication::{Coupling, ExchangeKind};
+use edgelag_model::replication::{Coupling, ReplicaOpKind};
 
 use crate::group::ReplicaGroup;
-use crate::hold::{ExchangeId, Hold, Holds};
+use crate::hold::{Hold, Holds, ReplicaOpId};
 
 /// A confirmation that takes longer counts as lost, and the next read requests a new one. etcd
 /// repeats its request after this time (`readIndexRetryTime`).
-const RETRY: Duration = Duration::from_millis(500);
+const RETRY_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The member through which a read reaches the consensus group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,19 +25,19 @@ pub(crate) enum EntryPoint {
 struct Confirmation {
     entry: EntryPoint,
     /// The read that requested it.
-    requested_by: ExchangeId,
+    requested_by: ReplicaOpId,
     /// Further reads that requested it, because it took too long. The first response to any of them
     /// ends the confirmation.
-    repeated_by: Vec<ExchangeId>,
+    retried_by: Vec<ReplicaOpId>,
     /// When it was last requested.
-    requested_at: Time,
+    last_requested_at: Time,
     /// The reads that wait for the next confirmation.
     waiting: Vec<Hold>,
 }
 
 impl Confirmation {
-    fn is_requested_by(&self, read: ExchangeId) -> bool {
-        self.requested_by == read || self.repeated_by.contains(&read)
+    fn is_requested_by(&self, read: ReplicaOpId) -> bool {
+        self.requested_by == read || self.retried_by.contains(&read)
     }
 }
 
@@ -51,19 +51,19 @@ pub(crate) struct WaitingReads {
 /// The confirmations in progress, at most one for each entry point.
 #[derive(Default)]
 pub(crate) struct Confirmations {
-    running: Vec<Confirmation>,
+    in_flight: Vec<Confirmation>,
     /// Empty lists of waiting reads, whose memory is used again.
     spare_lists: Vec<Vec<Hold>>,
 }
 
 impl Confirmations {
     /// Registers the confirmation that a read requests.
-    pub(crate) fn begin(&mut self, entry: EntryPoint, requested_by: ExchangeId, now: Time) {
-        self.running.push(Confirmation {
+    pub(crate) fn start(&mut self, entry: EntryPoint, requested_by: ReplicaOpId, now: Time) {
+        self.in_flight.push(Confirmation {
             entry,
             requested_by,
-            repeated_by: Vec::new(),
-            requested_at: now,
+            retried_by: Vec::new(),
+            last_requested_at: now,
             waiting: self.spare_lists.pop().unwrap_or_default(),
         });
     }
@@ -73,19 +73,19 @@ impl Confirmations {
     pub(crate) fn join(
         &mut self,
         entry: EntryPoint,
-        read: ExchangeId,
+        read: ReplicaOpId,
         holds: &mut Holds,
         now: Time,
     ) -> bool {
-        let running = self.running.iter_mut().find(|other| other.entry == entry);
+        let running = self.in_flight.iter_mut().find(|other| other.entry == entry);
         let Some(confirmation) = running else {
-            self.begin(entry, read, now);
+            self.start(entry, read, now);
             return false;
         };
 
-        if now.since(confirmation.requested_at) >= RETRY {
-            confirmation.repeated_by.push(read);
-            confirmation.requested_at = now;
+        if now.since(confirmation.last_requested_at) >= RETRY_TIMEOUT {
+            confirmation.retried_by.push(read);
+            confirmation.last_requested_at = now;
             return false;
         }
 
@@ -94,20 +94,20 @@ impl Confirmations {
     }
 
     /// Ends a confirmation that this read has requested; `None` if there is none.
-    pub(crate) fn end(&mut self, read: ExchangeId) -> Option<WaitingReads> {
+    pub(crate) fn complete(&mut self, read: ReplicaOpId) -> Option<WaitingReads> {
         // A read has requested two if its follower has become the leader since. The reads at the
         // follower then move on first, so that all share the leader's next confirmation.
         let (index, _) = self
-            .running
+            .in_flight
             .iter()
             .enumerate()
             .filter(|(_, confirmation)| confirmation.is_requested_by(read))
             .min_by_key(|(_, confirmation)| confirmation.entry == EntryPoint::Leader)?;
 
-        let ended = self.running.swap_remove(index);
+        let confirmation = self.in_flight.swap_remove(index);
         Some(WaitingReads {
-            entry: ended.entry,
-            reads: ended.waiting,
+            entry: confirmation.entry,
+            reads: confirmation.waiting,
         })
     }
 
@@ -127,16 +127,16 @@ impl ReplicaGroup<'_> {
 
     /// The member at which a request may wait for a confirmation; `None` if it needs no shared
     /// confirmation.
-    pub(crate) fn confirming_entry(
+    pub(crate) fn confirmation_entry_point(
         &self,
-        kind: ExchangeKind,
+        kind: ReplicaOpKind,
         from: LocationIx,
     ) -> Option<EntryPoint> {
-        if !self.shares_confirmations() || kind != ExchangeKind::Read {
+        if !self.shares_confirmations() || kind != ReplicaOpKind::Read {
             return None;
         }
 
-        if self.placement.at.contains(&from) && !self.leads(from) {
+        if self.placement.at.contains(&from) && !self.hosts_leader(from) {
             Some(EntryPoint::Replica(from))
         } else {
             Some(EntryPoint::Leader)
@@ -150,19 +150,19 @@ mod tests {
 
     /// A follower has become the leader while its read was on the way.
     #[test]
-    fn the_confirmation_of_the_follower_ends_first() {
+    fn follower_confirmation_completes_first() {
         let follower = EntryPoint::Replica(LocationIx(1));
-        let read = ExchangeId(0);
+        let read = ReplicaOpId(0);
         for entries in [
             [follower, EntryPoint::Leader],
             [EntryPoint::Leader, follower],
         ] {
             let mut confirmations = Confirmations::default();
             for entry in entries {
-                confirmations.begin(entry, read, Time::ZERO);
+                confirmations.start(entry, read, Time::ZERO);
             }
             assert_eq!(
-                confirmations.end(read).map(|waiting| waiting.entry),
+                confirmations.complete(read).map(|waiting| waiting.entry),
                 Some(follower)
             );
         }

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, ReplicaIx, Time, Version};
-use edgelag_model::replication::Applied;
+use edgelag_model::replication::AppliedVersion;
 
 use crate::group::ReplicaGroup;
 use crate::group::membership::MissedWrite;
@@ -16,8 +16,8 @@ pub(crate) type Journal = FxHashMap<KeyId, VecDeque<(Time, Version)>>;
 
 impl ReplicaGroup<'_> {
     /// Adds a version to the journal if it is new, and forgets those that all replicas have.
-    pub(crate) fn note_in_journal(&mut self, applied: &Applied) {
-        let Applied { key, held, at, .. } = *applied;
+    pub(crate) fn record_in_journal(&mut self, applied: &AppliedVersion) {
+        let AppliedVersion { key, held, at, .. } = *applied;
         let Some(journal) = &mut self.journal else {
             return;
         };
@@ -32,7 +32,7 @@ impl ReplicaGroup<'_> {
             .filter(|&replica| !self.spec.policy.is_arbiter(replica))
             .map(|replica| self.replicas.latest_version(replica, key))
             .min();
-        versions.drain(..versions.partition_point(|&(_, it)| Some(it) <= oldest_held));
+        versions.drain(..versions.partition_point(|&(_, version)| Some(version) <= oldest_held));
         versions.push_back((at, held));
     }
 
@@ -57,23 +57,25 @@ impl ReplicaGroup<'_> {
         for &target in missed {
             let key = target.key;
             let held = self.replicas.latest_version(replica, key);
-            let newest = received.get(&key).map_or(held, |&it| it.max(held));
+            let newest = received
+                .get(&key)
+                .map_or(held, |&version| version.max(held));
             if target.version <= newest {
                 continue;
             }
 
-            let mut time_of_target = Time::NEVER;
+            let mut target_applied_at = Time::NEVER;
             for &(at, version) in journal.get(&key).into_iter().flatten() {
                 let write = MissedWrite { key, version };
                 if version >= target.version {
-                    time_of_target = at;
+                    target_applied_at = at;
                     break;
                 }
                 if version > newest && !self.commits.lost_writes.contains(key, version) {
                     writes.push((at, write));
                 }
             }
-            writes.push((time_of_target, target));
+            writes.push((target_applied_at, target));
         }
 
         writes.sort_by_key(|&(at, _)| at);

@@ -24,16 +24,16 @@ pub(crate) struct LaggingWrites {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct LaggingWrite {
     due: Time,
-    sent: Time,
+    sent_at: Time,
     write: ReceivedWrite,
 }
 
 impl ReplicaGroup<'_> {
     /// Records that a write which is sent `now` may leave its sender only after `wait`.
-    pub(crate) fn note_lagging(&mut self, write: ReceivedWrite, now: Time, wait: Duration) {
+    pub(crate) fn record_lagging(&mut self, write: ReceivedWrite, now: Time, wait: Duration) {
         self.lagging.waiting.push(Reverse(LaggingWrite {
             due: now + wait,
-            sent: now,
+            sent_at: now,
             write,
         }));
         self.release_due_writes(now);
@@ -91,16 +91,19 @@ impl ReplicaGroup<'_> {
 
 impl LaggingWrites {
     fn for_replica(&self, replica: ReplicaIx) -> impl Iterator<Item = LaggingWrite> + Clone {
-        let waiting = self.waiting.iter().map(|it| it.0);
-        waiting.filter(move |it| it.write.replica == replica)
+        let waiting = self.waiting.iter().map(|entry| entry.0);
+        waiting.filter(move |lagging| lagging.write.replica == replica)
     }
 
     /// When the next batch is ready of the waiting writes that were sent to a replica `until` some
     /// time; `None` if there are none left.
     pub(crate) fn next_batch(&self, replica: ReplicaIx, until: Time) -> Option<Time> {
-        let writes = self.for_replica(replica).filter(|it| it.sent <= until);
-        let last = writes.clone().map(|it| it.due).max()?;
-        let deadlines = writes.map(|it| it.due + CatchUp::batch_interval(it.due.since(it.sent)));
-        Some(deadlines.fold(last, Time::min))
+        let writes = self
+            .for_replica(replica)
+            .filter(|write| write.sent_at <= until);
+        let last_due = writes.clone().map(|write| write.due).max()?;
+        let deadlines =
+            writes.map(|write| write.due + CatchUp::batch_interval(write.due.since(write.sent_at)));
+        Some(deadlines.fold(last_due, Time::min))
     }
 }

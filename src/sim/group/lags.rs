@@ -14,12 +14,12 @@ use crate::group::ReplicaGroup;
 pub(crate) struct Lags {
     /// By the position of the distribution among those of the policy.
     cycles: FxHashMap<usize, LagCycles>,
-    followers: FxHashMap<LaggingStep, Lag>,
+    followers: FxHashMap<LagKey, Lag>,
 }
 
 /// Something that has a lag of its own.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-struct LaggingStep {
+struct LagKey {
     step: LagStep,
     follower: ReplicaIx,
     /// Where the writes come from. A follower has a log from each of several primaries.
@@ -29,36 +29,36 @@ struct LaggingStep {
 impl ReplicaGroup<'_> {
     /// The lag of a message that enters the log from `source` to a follower now.
     #[inline]
-    pub(crate) fn lag_of_log(
+    pub(crate) fn receive_lag(
         &mut self,
         context: &Context,
         source: LocationIx,
         follower: ReplicaIx,
     ) -> Duration {
-        let lagging = LaggingStep {
+        let lag_key = LagKey {
             step: LagStep::Receive,
             follower,
             source,
         };
-        self.current_lag(context, lagging)
+        self.current_lag(context, lag_key)
     }
 
     /// The time until a follower applies a write that it receives now.
     pub(crate) fn replay_lag(&mut self, context: &Context, follower: ReplicaIx) -> Duration {
-        let lagging = LaggingStep {
+        let lag_key = LagKey {
             step: LagStep::Replay,
             follower,
             source: self.placement.at[follower],
         };
-        self.current_lag(context, lagging)
+        self.current_lag(context, lag_key)
     }
 
     #[inline]
-    fn current_lag(&mut self, context: &Context, lagging: LaggingStep) -> Duration {
+    fn current_lag(&mut self, context: &Context, lag_key: LagKey) -> Duration {
         let Some(lags) = self.spec.policy.lags() else {
             return Duration::ZERO;
         };
-        let Some(position) = lags.position(lagging.step, lagging.follower) else {
+        let Some(position) = lags.distribution_index(lag_key.step, lag_key.follower) else {
             return Duration::ZERO;
         };
         let distribution = &lags.distributions()[position];
@@ -69,14 +69,14 @@ impl ReplicaGroup<'_> {
         let cycles = self.lags.cycles.entry(position);
         let cycles =
             cycles.or_insert_with(|| LagCycles::new(distribution, self.stream.named("lag cycles")));
-        let lag = self.lags.followers.entry(lagging).or_insert_with(|| {
-            let names = &context.trial.streams;
+        let lag = self.lags.followers.entry(lag_key).or_insert_with(|| {
+            let streams = &context.trial.streams;
             let stream = self
                 .stream
                 .named("lag")
-                .substream(lagging.step as u64)
-                .substream(names.location(lagging.source))
-                .substream(names.location(self.placement.at[lagging.follower]));
+                .substream(lag_key.step as u64)
+                .substream(streams.location(lag_key.source))
+                .substream(streams.location(self.placement.at[lag_key.follower]));
             Lag::new(stream)
         });
         lag.at(context.now(), cycles)

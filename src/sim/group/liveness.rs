@@ -1,7 +1,9 @@
 //! Which nodes can handle a request during faults, and which ones the locations prefer.
 
 use edgelag_base::{LocationIx, ReplicaIx, Time};
-use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, Placement, Timer};
+use edgelag_model::replication::{
+    Message, Participant, Placement, ReplicaOp, ReplicaOpKind, Timer,
+};
 
 use crate::context::Context;
 use crate::group::ReplicaGroup;
@@ -48,7 +50,7 @@ impl ReplicaGroup<'_> {
     /// Whether a participant of an exchange handles a message that has reached it.
     pub(crate) fn responds_to(
         &self,
-        at: Participant,
+        node: Participant,
         message: Message,
         coordinator: LocationIx,
         now: Time,
@@ -56,11 +58,11 @@ impl ReplicaGroup<'_> {
         match message {
             // These timers also run while a node is down, but the node then sends nothing.
             Message::Timer(Timer::Contact | Timer::HandOff(_) | Timer::AckTimeout) => true,
-            Message::ReadIndex if self.lease_expired_at(at, now) => false,
+            Message::ReadIndex if self.lease_expired_at(node, now) => false,
             Message::CaughtUp => {
-                self.is_up(at, coordinator) && self.is_up(Participant::Coordinator, coordinator)
+                self.is_up(node, coordinator) && self.is_up(Participant::Coordinator, coordinator)
             }
-            _ => self.is_up(at, coordinator),
+            _ => self.is_up(node, coordinator),
         }
     }
 
@@ -87,14 +89,15 @@ impl ReplicaGroup<'_> {
             }
 
             placement.avoid(location, &self.spec.placement, |replica| {
-                let refuses = membership[replica].is_catching_up() && !self.spec.catch_up.serves;
-                refuses || membership.is_known_down(location, replica)
+                let rejects_requests =
+                    membership[replica].is_catching_up() && !self.spec.catch_up.serves;
+                rejects_requests || membership.is_known_down(location, replica)
             });
         }
 
         if let Some(outdated) = self.outdated_placement.take()
-            && let Some(replaced) = self.spec.policy.leader(&outdated)
-            && self.has_failed_undetected(context, replaced)
+            && let Some(old_leader) = self.spec.policy.leader(&outdated)
+            && self.has_failed_undetected(context, old_leader)
         {
             let mut current = Placement::clone(&self.placement);
             current.leader = outdated.leader;
@@ -119,33 +122,33 @@ impl ReplicaGroup<'_> {
     }
 
     /// Whether the sender of a read knows that too few replicas can answer it now.
-    pub(crate) fn knows_outage(&self, context: &Context, request: Request) -> bool {
+    pub(crate) fn is_known_unavailable(&self, context: &Context, request: Request) -> bool {
         let Some(faults) = &context.faults else {
             return false;
         };
         if !self.spec.has_faults {
             return false;
         }
-        let route = self.route(ExchangeKind::Read, request);
+        let route = self.route(ReplicaOpKind::Read, request);
         let coordinator = route.coordinator();
 
-        let mut able = 0;
-        let needed = route.for_each_asked(|replica| {
-            able += u16::from(!self.membership.is_known_down(coordinator, replica));
+        let mut available = 0;
+        let quorum = route.for_each_queried(|replica| {
+            available += u16::from(!self.membership.is_known_down(coordinator, replica));
         });
-        able < needed
-            || faults.is_known_lost(request.from, coordinator)
-            || self.lease_expired(&route.exchange(), context.now())
+        available < quorum
+            || faults.is_known_unavailable(request.from, coordinator)
+            || self.lease_expired(&route.replica_op(), context.now())
     }
 
     /// Returns true if a change of leader would abort the request.
-    pub(crate) fn needs_stable_leader(&self, request: &Exchange) -> bool {
-        request.kind == ExchangeKind::Write || self.spec.policy.reads_consult_leader()
+    pub(crate) fn needs_stable_leader(&self, request: &ReplicaOp) -> bool {
+        request.kind == ReplicaOpKind::Write || self.spec.policy.reads_consult_leader()
     }
 
     /// Returns true if a new request must wait until the leader has handed off.
     #[inline]
-    pub(crate) fn awaits_handoff(&self, request: &Exchange) -> bool {
+    pub(crate) fn awaits_handoff(&self, request: &ReplicaOp) -> bool {
         matches!(
             self.membership.leadership.failback,
             Failback::Draining { .. }
@@ -153,16 +156,16 @@ impl ReplicaGroup<'_> {
     }
 
     /// Whether the leader is at a location.
-    pub(crate) fn leads(&self, at: LocationIx) -> bool {
-        self.leader_for(at)
-            .is_some_and(|leader| self.placement.at[leader] == at)
+    pub(crate) fn hosts_leader(&self, location: LocationIx) -> bool {
+        self.leader_for(location)
+            .is_some_and(|leader| self.placement.at[leader] == location)
     }
 
     /// Whether the leader at a location rejects writes, because it has been cut off for too long.
     #[inline]
-    pub(crate) fn is_fenced(&self, at: LocationIx, now: Time) -> bool {
+    pub(crate) fn is_fenced(&self, location: LocationIx, now: Time) -> bool {
         if let Some(after) = self.spec.policy.fence_after()
-            && let Some(leader) = self.leader_for(at)
+            && let Some(leader) = self.leader_for(location)
             && let Some(since) = self.membership[leader].cut_off_since()
         {
             return now >= since + after;
@@ -183,18 +186,18 @@ impl ReplicaGroup<'_> {
     /// Whether a participant has no use for a message of a write that began in `term`: the
     /// participant is in another term, or its record of the write went with its disk.
     #[inline]
-    pub(crate) fn disowns(
+    pub(crate) fn ignores_write_message(
         &self,
-        at: Participant,
+        node: Participant,
         message: Message,
-        write: &Exchange,
+        write: &ReplicaOp,
         term: Term,
     ) -> bool {
-        if !self.spec.has_faults || write.kind != ExchangeKind::Write {
+        if !self.spec.has_faults || write.kind != ReplicaOpKind::Write {
             return false;
         }
 
-        let location = match at {
+        let location = match node {
             Participant::Coordinator => write.coordinator,
             Participant::Replica(replica) => self.placement.at[replica],
         };
@@ -202,18 +205,21 @@ impl ReplicaGroup<'_> {
             // This timer stands for the contacts of all replicas.
             Message::Timer(Timer::Contact) => false,
             Message::Timer(Timer::HandOff(_)) => true,
-            _ => at == Participant::Coordinator,
+            _ => node == Participant::Coordinator,
         };
         self.terms.at(location) != term
-            || (needs_record && self.membership.has_lost_disk_since(location, write.begun))
+            || (needs_record
+                && self
+                    .membership
+                    .has_lost_disk_since(location, write.started_at))
     }
 
     /// Whether a read is at a leader whose lease has expired. Such a leader may not answer reads
     /// alone.
-    pub(crate) fn lease_expired(&self, exchange: &Exchange, now: Time) -> bool {
-        exchange.kind == ExchangeKind::Read
+    pub(crate) fn lease_expired(&self, replica_op: &ReplicaOp, now: Time) -> bool {
+        replica_op.kind == ReplicaOpKind::Read
             && self.leader_lease_expired(now)
-            && self.leads(exchange.coordinator)
+            && self.hosts_leader(replica_op.coordinator)
     }
 
     /// Whether a node is a leader whose lease has expired. Such a leader cannot be sure what has

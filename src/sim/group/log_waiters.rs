@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::ReplicaIx;
-use edgelag_model::replication::{Log, LogTarget, Position};
+use edgelag_model::replication::{Log, LogPosition, LogTarget};
 
 use crate::hold::Hold;
 
@@ -16,16 +16,16 @@ pub(crate) struct LogWaiters {
 
 /// All that wait at one replica.
 struct Queue {
-    by_position: BTreeMap<Position, Vec<(LogTarget, Hold)>>,
+    by_position: BTreeMap<LogPosition, Vec<(LogTarget, Hold)>>,
     /// Those whose position the replica has reached, but without contact with the leader.
-    for_contact: Vec<Hold>,
+    awaiting_contact: Vec<Hold>,
 }
 
 impl LogWaiters {
     pub(crate) fn insert(&mut self, replica: ReplicaIx, target: LogTarget, waiter: Hold) {
         let queue = self.queues.entry(replica).or_insert_with(|| Queue {
             by_position: BTreeMap::new(),
-            for_contact: Vec::new(),
+            awaiting_contact: Vec::new(),
         });
 
         let waiters = queue.by_position.entry(target.position).or_default();
@@ -36,19 +36,22 @@ impl LogWaiters {
     pub(crate) fn take_if(
         &mut self,
         replica: ReplicaIx,
-        is_free: impl Fn(&Hold) -> bool,
+        predicate: impl Fn(&Hold) -> bool,
     ) -> Vec<Hold> {
         let Some(queue) = self.queues.get_mut(&replica) else {
             return Vec::new();
         };
 
-        let mut free: Vec<Hold> = queue.for_contact.extract_if(.., |w| is_free(w)).collect();
+        let mut released: Vec<Hold> = queue
+            .awaiting_contact
+            .extract_if(.., |waiter| predicate(waiter))
+            .collect();
         queue.by_position.retain(|_, waiters| {
-            let taken = waiters.extract_if(.., |(_, waiter)| is_free(waiter));
-            free.extend(taken.map(|(_, waiter)| waiter));
+            let taken = waiters.extract_if(.., |(_, waiter)| predicate(waiter));
+            released.extend(taken.map(|(_, waiter)| waiter));
             !waiters.is_empty()
         });
-        free
+        released
     }
 
     /// Removes and returns those whose target a replica has reached: by position, then in the order
@@ -60,7 +63,7 @@ impl LogWaiters {
         };
 
         if log.has_contact(replica) {
-            ready.append(&mut queue.for_contact);
+            ready.append(&mut queue.awaiting_contact);
         }
 
         while let Some(first) = queue.by_position.first_entry()
@@ -70,7 +73,7 @@ impl LogWaiters {
                 if log.has_reached(replica, target) {
                     ready.push(waiter);
                 } else {
-                    queue.for_contact.push(waiter);
+                    queue.awaiting_contact.push(waiter);
                 }
             }
         }

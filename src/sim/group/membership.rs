@@ -36,7 +36,7 @@ pub(crate) struct Membership {
 #[derive(Debug)]
 pub(crate) struct HeldBackWrite {
     pub(crate) replica: ReplicaIx,
-    pub(crate) exchange: Hold,
+    pub(crate) replica_op: Hold,
     pub(crate) message: Message,
 }
 
@@ -72,7 +72,7 @@ impl Membership {
     }
 
     /// Adds a fault that takes locations down. Faults of a location can overlap.
-    pub(crate) fn begin_location_outage(&mut self, locations: &[LocationIx]) {
+    pub(crate) fn start_location_outage(&mut self, locations: &[LocationIx]) {
         self.locations_down.extend_from_slice(locations);
     }
 
@@ -85,7 +85,7 @@ impl Membership {
         }
     }
 
-    pub(crate) fn note_lost_disk(&mut self, location: LocationIx, now: Time) {
+    pub(crate) fn record_disk_loss(&mut self, location: LocationIx, now: Time) {
         self.disk_lost_at.insert(location, now);
     }
 
@@ -150,11 +150,11 @@ pub(crate) struct ReplicaStatus {
     has_disk: bool,
     /// How often it has lost its disk; wraps. Events of a rebuild carry this number, so that a
     /// further loss cancels them.
-    disk_losses: u16,
+    disk_generation: u16,
     /// Whether it has returned from an outage, and still lacks the writes that it has missed.
     is_catching_up: bool,
     /// When a fault that made it miss writes last ended.
-    back_since: Time,
+    reconnected_at: Time,
     /// The number of its requests for missed writes that have neither failed nor taken effect.
     open_requests: u32,
     /// The responses to these requests that are on their way.
@@ -172,7 +172,7 @@ pub(crate) struct ReplicaStatus {
 /// The response to a request for missed writes.
 #[derive(Clone, Debug)]
 pub(crate) struct CatchUpResponse {
-    pub(crate) arrives: Time,
+    pub(crate) arrives_at: Time,
     /// The term of its source.
     pub(crate) term: Term,
     /// `None` if the source goes down before it has sent all of them.
@@ -218,9 +218,9 @@ impl ReplicaStatus {
         restarts: Vec::new(),
         is_outage_detected: false,
         has_disk: true,
-        disk_losses: 0,
+        disk_generation: 0,
         is_catching_up: false,
-        back_since: Time::MIN,
+        reconnected_at: Time::MIN,
         open_requests: 0,
         responses: Vec::new(),
         transfer: Transfer {
@@ -239,7 +239,7 @@ impl ReplicaStatus {
     }
 
     /// Adds a fault that takes it down. Returns whether this is the only one.
-    pub(crate) fn begin_outage(&mut self) -> bool {
+    pub(crate) fn start_outage(&mut self) -> bool {
         self.outages += 1;
         self.outages == 1
     }
@@ -257,7 +257,7 @@ impl ReplicaStatus {
     /// Removes a restart that is planned for this time. Returns false if there's none left.
     pub(crate) fn take_restart(&mut self, at: Time) -> bool {
         self.restarts
-            .extract_if(.., |planned| *planned == at)
+            .extract_if(.., |restart_at| *restart_at == at)
             .next()
             .is_some()
     }
@@ -283,17 +283,17 @@ impl ReplicaStatus {
 
     pub(crate) fn lose_disk(&mut self) {
         self.has_disk = false;
-        self.disk_losses = self.disk_losses.wrapping_add(1);
+        self.disk_generation = self.disk_generation.wrapping_add(1);
     }
 
     /// The number of the latest loss of its disk.
-    pub(crate) fn last_disk_loss(&self) -> u16 {
-        self.disk_losses
+    pub(crate) fn disk_generation(&self) -> u16 {
+        self.disk_generation
     }
 
     /// Whether it runs, and still has to copy the data that went with the disk loss of this number.
-    pub(crate) fn is_rebuilding(&self, loss: u16) -> bool {
-        self.outages == 0 && !self.has_disk && self.disk_losses == loss
+    pub(crate) fn is_rebuilding(&self, generation: u16) -> bool {
+        self.outages == 0 && !self.has_disk && self.disk_generation == generation
     }
 
     pub(crate) fn end_rebuild(&mut self) {
@@ -316,7 +316,7 @@ impl ReplicaStatus {
         self.is_catching_up && self.open_requests == 0
     }
 
-    pub(crate) fn begin_catch_up(&mut self) {
+    pub(crate) fn start_catch_up(&mut self) {
         self.is_catching_up = true;
     }
 
@@ -325,13 +325,13 @@ impl ReplicaStatus {
     }
 
     /// When a fault that made it miss writes last ended; [`Time::MIN`] if there was none.
-    pub(crate) fn back_since(&self) -> Time {
-        self.back_since
+    pub(crate) fn reconnected_at(&self) -> Time {
+        self.reconnected_at
     }
 
     /// Records the end of a fault that may have made it miss writes.
     pub(crate) fn reconnect(&mut self, now: Time) {
-        self.back_since = now;
+        self.reconnected_at = now;
     }
 
     /// Records that it sends a request for missed writes.
@@ -354,7 +354,7 @@ impl ReplicaStatus {
         let position = self
             .responses
             .iter()
-            .position(|response| response.arrives <= now)?;
+            .position(|response| response.arrives_at <= now)?;
         Some(self.responses.remove(position))
     }
 
@@ -419,7 +419,7 @@ impl Leadership {
     }
 
     /// Returns the number of the new election.
-    pub(crate) fn begin_election(&mut self) -> u16 {
+    pub(crate) fn start_election(&mut self) -> u16 {
         self.last_election = self.last_election.wrapping_add(1);
         self.is_electing = true;
         self.last_election

@@ -21,7 +21,7 @@ impl ReplicaGroup<'_> {
     /// The earlier writes that a new value replaces.
     fn replaced_writes(&self, value: NewValue) -> ReplacedWrites {
         match self.spec.conflicts {
-            ConflictsSpec::Siblings | ConflictsSpec::Set if value.absent => ReplacedWrites::Held,
+            ConflictsSpec::Siblings | ConflictsSpec::Set if value.is_delete => ReplacedWrites::Held,
             ConflictsSpec::Siblings if let Some(read) = value.base => ReplacedWrites::Read(read),
             _ => ReplacedWrites::Nothing,
         }
@@ -35,15 +35,15 @@ impl ReplicaGroup<'_> {
         coordinator: LocationIx,
         value: NewValue,
     ) -> Version {
-        let own = self.replica_at(coordinator);
+        let replica = self.replica_at(coordinator);
         let write = MergingWrite {
             replaces: self.replaced_writes(value),
-            is_delete: value.absent,
+            is_delete: value.is_delete,
         };
         self.commits
             .causal_ledger()
-            .issue(key, own.index(), value.base.is_some());
-        self.replicas.merge_new_write(own, key, write)
+            .issue(key, replica.index(), value.base.is_some());
+        self.replicas.merge_new_write(replica, key, write)
     }
 
     /// Counts the committed updates that the join of all replicas includes at the end, and all
@@ -53,8 +53,8 @@ impl ReplicaGroup<'_> {
             return None;
         };
         let final_writes = |key| {
-            let join = self.replicas.join_of_all(key);
-            self.replicas.included(join).to_vec()
+            let join = self.replicas.join_all(key);
+            self.replicas.version_vector(join).to_vec()
         };
         let weight = |key, at| trial.weight(self.index, key, at);
         Some(ledger.count_kept_updates(final_writes, weight))
@@ -70,18 +70,18 @@ impl ReplicaGroup<'_> {
         base: Option<Version>,
         now: Time,
     ) -> UpdateConflict {
-        let own = self.replica_at(coordinator).index();
-        let number = self.replicas.included(version)[own];
+        let replica_index = self.replica_at(coordinator).index();
+        let number = self.replicas.version_vector(version)[replica_index];
         let Oracle::Merged(ledger) = &mut self.commits.oracle else {
             return UpdateConflict::default();
         };
 
         // Checked first: a base never includes its own update.
         let has_outdated_base = base.is_some_and(|base| {
-            let included = self.replicas.included(base);
+            let included = self.replicas.version_vector(base);
             ledger.check(key, included, now, now).is_stale()
         });
-        ledger.commit(key, own, number, now);
+        ledger.commit(key, replica_index, number, now);
 
         UpdateConflict {
             is_update: base.is_some(),
@@ -95,7 +95,7 @@ impl ReplicaGroup<'_> {
 mod tests {
     use rand::RngExt;
 
-    use crate::trial::Part;
+    use crate::trial::OpScope;
     use crate::trial::Trial;
     use crate::world::World;
     use edgelag_base::{LocationIx, ReplicaIx, RngStream};
@@ -104,17 +104,17 @@ mod tests {
     use edgelag_scenario::{Scenario, load};
 
     /// A random scenario with three or four replicas that merge, and clients at the same locations.
-    fn scenario(index: u64) -> Scenario {
+    fn random_scenario(index: u64) -> Scenario {
         let mut rng = RngStream::for_trial(20_263, 0)
             .named("merging")
             .substream(index)
             .rng();
-        let mut one_of = |choices: &[&str]| choices[rng.random_range(0..choices.len())].to_owned();
-        let replicas = one_of(&[
+        let mut pick = |choices: &[&str]| choices[rng.random_range(0..choices.len())].to_owned();
+        let replicas = pick(&[
             r#"["FRA", "IAD", "SIN"]"#,
             r#"["FRA", "IAD", "SIN", "GRU"]"#,
         ]);
-        let policy = one_of(&[
+        let policy = pick(&[
             "multi-primary = {}",
             r#"multi-primary = { fan_out = "log", lag.exponential.mean = "1s" }"#,
             r#"multi-primary = { fan_out = { pull = "700ms" } }"#,
@@ -124,7 +124,7 @@ mod tests {
             r#"quorum = { r = 2, w = 2, read_repair = "asynchronous" }"#,
             r#"quorum = { r = 2, w = 1, read_repair = "blocking", anti_entropy.every = "1s" }"#,
         ]);
-        let network = one_of(&[
+        let network = pick(&[
             r#"rtt.constant = "80ms""#,
             r#"rtt.geo = { profile = "backbone" }"#,
             r#"legs.write_request.exponential.mean = "500ms""#,
@@ -144,17 +144,17 @@ mod tests {
             ("counter", "{ read = 1, write = 1, update = 1 }"),
             ("set", "{ read = 1, write = 2, delete = 1 }"),
         ][index as usize % 4];
-        let keys = one_of(&["count = 1", "count = 5, existing = 0.5"]);
+        let keys = pick(&["count = 1", "count = 5, existing = 0.5"]);
         // These policies resend the writes that a replica misses.
         let outage = "[fault.outage]\nwhat.replica-down.at = 'IAD'\nstart = '3s'\nfor = '2s'\n";
         let resends = policy.starts_with("multi-primary") || policy.starts_with("gossip");
         let outages = if resends {
-            one_of(&["", outage])
+            pick(&["", outage])
         } else {
             String::new()
         };
-        let cache = one_of(&["", "cache.edge.ttl = \"1s\"\n"]);
-        let access = one_of(&["", "access.exponential.mean = \"30ms\"\n"]);
+        let cache = pick(&["", "cache.edge.ttl = \"1s\"\n"]);
+        let access = pick(&["", "access.exponential.mean = \"30ms\"\n"]);
         // A cold start: writes before time zero would be part of the state, but are not counted.
         let text = format!(
             "start = \"cold\"\nduration = \"8s\"\n{network}\n[namespace.kv]\nkeys = {{ {keys} }}\n\
@@ -171,49 +171,49 @@ mod tests {
     /// After the last message, all replicas have the same state. It includes as many writes as have
     /// committed. This number is the value of a counter.
     #[test]
-    fn all_replicas_converge_to_the_same_state() {
+    fn replicas_converge() {
         let mut concurrent = 0;
         for index in 0..160 {
             // Every commit must be measured.
-            let mut scenario = scenario(index);
-            scenario.cases[0].namespaces[0].begins = edgelag_base::Time::ZERO;
+            let mut scenario = random_scenario(index);
+            scenario.cases[0].namespaces[0].starts_at = edgelag_base::Time::ZERO;
             scenario.cases[0].namespaces[0].cooldown = edgelag_base::Duration::ZERO;
 
             let trial = Trial::new(&scenario.cases[0], 0, &|_| true);
-            let mut world = World::new(&trial, Part::Everything);
+            let mut world = World::new(&trial, OpScope::Everything);
             assert_eq!(world.run(&|_| true), Ok(()));
-            let state = &mut world.groups[0];
-            let tally = &world.meters[0].tally;
+            let group = &mut world.groups[0];
+            let counters = &world.meters[0].counters;
             let mut included = 0;
-            for key in state.replicas.received_keys() {
-                let held = |replica| state.replicas.latest_version(replica, key);
+            for key in group.replicas.received_keys() {
+                let held = |replica| group.replicas.latest_version(replica, key);
                 let first = held(ReplicaIx(0));
                 assert!(
-                    state
+                    group
                         .placement
                         .replicas()
                         .all(|replica| held(replica) == first),
                     "scenario {index}"
                 );
-                included += state
+                included += group
                     .replicas
-                    .included(first)
+                    .version_vector(first)
                     .iter()
                     .map(|&writes| u64::from(writes))
                     .sum::<u64>();
-                concurrent += u32::from(state.replicas.siblings(first) > 1);
+                concurrent += u32::from(group.replicas.siblings(first) > 1);
             }
             assert!(
-                included > 0 && included == tally.commits,
+                included > 0 && included == counters.commits,
                 "scenario {index}"
             );
-            let (kept, all) = state
+            let (kept, total) = group
                 .count_kept_updates(&trial)
                 .expect("they merge")
                 .as_fraction();
-            assert_eq!(kept, all, "scenario {index}");
-            if matches!(state.spec.conflicts, ConflictsSpec::Counter) {
-                assert!(all > 0 && included > all);
+            assert_eq!(kept, total, "scenario {index}");
+            if matches!(group.spec.conflicts, ConflictsSpec::Counter) {
+                assert!(total > 0 && included > total);
             }
         }
         assert!(concurrent > 100, "{concurrent}");
@@ -224,30 +224,30 @@ mod tests {
     #[test]
     fn updates_at_one_replica_create_no_siblings() {
         for index in (0..40).step_by(4) {
-            let scenario = scenario(index);
+            let scenario = random_scenario(index);
             let mut case = scenario.cases[0].clone();
-            case.populations[0].at = vec![LocationIx(0)];
-            case.populations[0]
+            case.client_groups[0].at = vec![LocationIx(0)];
+            case.client_groups[0]
                 .streams
                 .retain(|stream| stream.location == LocationIx(0));
-            case.populations[0].access_delay = None;
+            case.client_groups[0].access_delay = None;
             case.namespaces[0].edge = None;
             if case.namespaces[0].policy.read_path() != ReadPath::Local {
                 continue;
             }
             let trial = Trial::new(&case, 0, &|_| true);
-            let mut world = World::new(&trial, Part::Everything);
+            let mut world = World::new(&trial, OpScope::Everything);
             assert_eq!(world.run(&|_| true), Ok(()));
-            let tally = &mut world.meters[0].tally;
-            tally.finish();
+            let counters = &mut world.meters[0].counters;
+            counters.finish();
             assert!(
-                tally
+                counters
                     .siblings
                     .iter()
                     .all(|siblings| siblings.reads > 0 && siblings.several == 0)
             );
             assert!(
-                tally
+                counters
                     .locations
                     .iter()
                     .flatten()

@@ -3,7 +3,7 @@
 //!
 //! Only `replica` changes it. Caches, clients and observers can read it.
 
-pub(crate) mod absent_messages;
+pub(crate) mod background_traffic;
 pub(crate) mod channels;
 pub(crate) mod commits;
 pub(crate) mod confirmations;
@@ -30,17 +30,17 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use edgelag_base::{
     InitialVersions, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time, Version,
 };
-use edgelag_model::cache::Snapshot;
-use edgelag_model::case::{Namespace, Population};
+use edgelag_model::cache::ReadResponse;
+use edgelag_model::case::{ClientGroup, Namespace};
 use edgelag_model::conflicts::{Clocks, UpdatesSpec};
 use edgelag_model::hedge_delay::LatencyQuantiles;
 use edgelag_model::quota::Quota;
 use edgelag_model::replication::{
-    Applied, Contacts, Placement, ReadJoins, Replicas, VersionHistory,
+    AppliedVersion, GossipSchedule, Placement, ReadJoins, Replicas, VersionHistory,
 };
 
-use crate::faults::wrong_clocks;
-use crate::group::absent_messages::AbsentMessages;
+use crate::faults::clock_faults;
+use crate::group::background_traffic::BackgroundTraffic;
 use crate::group::channels::Channels;
 use crate::group::confirmations::Confirmations;
 use crate::group::in_flight_writes::InFlightWrites;
@@ -82,7 +82,7 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) commits: Commits,
 
     pub(crate) channels: Channels,
-    absent: AbsentMessages,
+    background: BackgroundTraffic,
     lags: Lags,
     /// Empty unless replicas can have to catch up.
     pub(crate) lagging: LaggingWrites,
@@ -98,7 +98,7 @@ pub(crate) struct ReplicaGroup<'a> {
     /// Writes in progress; `None` unless updates use compare-and-set or are applied at the owner.
     pub(crate) in_flight_writes: Option<InFlightWrites>,
 
-    pub(crate) contacts: Contacts,
+    pub(crate) contacts: GossipSchedule,
     /// The latencies of reads at their coordinators, if they determine when reads are hedged.
     pub(crate) read_latencies: LatencyQuantiles<LocationIx>,
     /// Exchanges that wait until a replica has followed the log far enough.
@@ -108,7 +108,7 @@ pub(crate) struct ReplicaGroup<'a> {
     /// Confirmations of the leadership that reads share.
     pub(crate) confirmations: Confirmations,
     /// What the replicas have applied, if reads are simulated after the writes.
-    pub(crate) applied_log: Vec<Applied>,
+    pub(crate) applied_log: Vec<AppliedVersion>,
 }
 
 impl<'a> ReplicaGroup<'a> {
@@ -143,18 +143,18 @@ impl<'a> ReplicaGroup<'a> {
             probe_joins: ReadJoins::default(),
             commits: Commits::new(trial.case, index, retention),
             channels: Channels::default(),
-            absent: AbsentMessages::default(),
+            background: BackgroundTraffic::default(),
             lags: Lags::default(),
             lagging: LaggingWrites::default(),
             journal: replays_log.then(Journal::default),
             unapplied: UnappliedWrites::default(),
             being_stored: FxHashSet::default(),
             clocks,
-            quota: spec
-                .quota
-                .map(|quota| Quota::new(quota).with_exhausted(spec.exhausted.clone(), spec.begins)),
+            quota: spec.quota.map(|quota| {
+                Quota::new(quota).with_exhausted(spec.exhausted.clone(), spec.starts_at)
+            }),
             in_flight_writes: compares_versions.then(InFlightWrites::default),
-            contacts: Contacts::default(),
+            contacts: GossipSchedule::default(),
             read_latencies: LatencyQuantiles::default(),
             log_waiters: LogWaiters::default(),
             version_waiters: VersionWaiters::default(),
@@ -181,7 +181,7 @@ impl<'a> ReplicaGroup<'a> {
         let versions = VersionHistory::new(
             self.spec.placement.count(),
             self.initial_versions,
-            commit_history.written(),
+            commit_history.written_keys(),
             &self.applied_log,
             self.replicas.into_expirations(),
         );
@@ -194,7 +194,7 @@ impl<'a> ReplicaGroup<'a> {
     }
 
     /// The keys that any replica has received, and those of `unapplied` writes, in ascending order.
-    pub(crate) fn received_keys_and(&self, unapplied: &FxHashMap<KeyId, Version>) -> Vec<KeyId> {
+    pub(crate) fn received_keys_with(&self, unapplied: &FxHashMap<KeyId, Version>) -> Vec<KeyId> {
         let mut keys = self.replicas.received_keys();
         keys.extend(unapplied.keys());
         keys.sort();
@@ -222,14 +222,21 @@ impl<'a> ReplicaGroup<'a> {
 
     /// Whether a replica has no use for another copy of a write.
     pub(crate) fn has_or_is_storing(&self, write: ReceivedWrite) -> bool {
-        let held = self.replicas.latest_version(write.replica, write.key);
-        self.replicas.ignores(write.key, held, write.version) || self.being_stored.contains(&write)
+        let latest_version = self.replicas.latest_version(write.replica, write.key);
+        self.replicas
+            .ignores(write.key, latest_version, write.version)
+            || self.being_stored.contains(&write)
     }
 
     /// The newest version that the replica which orders the writes of a coordinator has stored or
     /// is about to store. Known only if updates compare versions or are applied at the owner;
     /// otherwise version 0.
-    pub(crate) fn newest(&self, coordinator: LocationIx, key: KeyId, now: Time) -> Version {
+    pub(crate) fn newest_at_owner(
+        &self,
+        coordinator: LocationIx,
+        key: KeyId,
+        now: Time,
+    ) -> Version {
         let Some(in_flight_writes) = &self.in_flight_writes else {
             return Version::absent(0);
         };
@@ -240,7 +247,7 @@ impl<'a> ReplicaGroup<'a> {
             .or_else(|| {
                 self.placement
                     .replicas()
-                    .find(|&one| self.may_store(one, key))
+                    .find(|&replica| self.may_store(replica, key))
             })
             .expect("some replica stores each key");
         let stored = self.replicas.read(owner, key, now);
@@ -259,12 +266,17 @@ impl<'a> ReplicaGroup<'a> {
     /// The response of a location that has this value at `now`: "not found" if the value has
     /// expired.
     #[inline]
-    pub(crate) fn without_expired(&self, key: KeyId, snapshot: Snapshot, now: Time) -> Snapshot {
+    pub(crate) fn apply_expiry(
+        &self,
+        key: KeyId,
+        response: ReadResponse,
+        now: Time,
+    ) -> ReadResponse {
         let expirations = self.replicas.expirations();
-        let version = expirations.apply_expiry(key, snapshot.version, now);
-        Snapshot {
+        let version = expirations.apply_expiry(key, response.version, now);
+        ReadResponse {
             version,
-            ..snapshot
+            ..response
         }
     }
 }
@@ -281,7 +293,7 @@ fn initial_replicas(trial: &Trial, index: NamespaceIx, initial: InitialVersions)
     let has_tokens = trial
         .case
         .clients(index)
-        .any(Population::has_position_token);
+        .any(ClientGroup::has_position_token);
     if let Some(leader) = spec.policy.initial_leader()
         && (spec.policy.uses_log() || has_tokens)
     {
@@ -311,8 +323,8 @@ fn clocks(trial: &Trial, spec: &Namespace) -> Option<Clocks> {
     Clocks::new(
         &spec.conflicts,
         streams,
-        trial.begins,
+        trial.starts_at,
         case.traffic_end(),
-        wrong_clocks(case),
+        clock_faults(case),
     )
 }

@@ -11,7 +11,7 @@ use edgelag_base::{InitialVersions, KeyId, LocationIx, ReplicaIx, Time, Version}
 use edgelag_model::replication::Replicas;
 
 use crate::group::ReplicaGroup;
-use crate::oracle::Loss;
+use crate::oracle::LossCause;
 
 /// The number of a term. Later terms are greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
@@ -37,7 +37,7 @@ pub(crate) struct OldTerm {
     pub(crate) leader: ReplicaIx,
     pub(crate) surviving: SurvivingVersions,
     /// Why later versions are lost.
-    pub(crate) loss: Loss,
+    pub(crate) loss: LossCause,
 }
 
 /// For each key, the last version of an old term that the current history includes.
@@ -49,9 +49,9 @@ pub(crate) struct SurvivingVersions {
 }
 
 impl SurvivingVersions {
-    pub(crate) fn of(&self, key: KeyId) -> Version {
+    pub(crate) fn get(&self, key: KeyId) -> Version {
         let written = self.written.get(&key).copied();
-        written.unwrap_or_else(|| self.initial.of(key))
+        written.unwrap_or_else(|| self.initial.get(key))
     }
 }
 
@@ -63,8 +63,8 @@ impl Terms {
 
     #[inline]
     pub(crate) fn at(&self, location: LocationIx) -> Term {
-        let own = self.by_location.get(location.index());
-        own.copied().unwrap_or(self.current)
+        let term = self.by_location.get(location.index());
+        term.copied().unwrap_or(self.current)
     }
 
     /// The old terms in which locations still are.
@@ -84,13 +84,13 @@ impl Terms {
     }
 
     /// Records that the current term is the first one of its leader.
-    pub(crate) fn note_takeover(&mut self, now: Time) {
+    pub(crate) fn record_takeover(&mut self, now: Time) {
         self.taken_over_at = now;
         self.takeover = self.current;
     }
 
     /// Lets the history continue from these versions of an old term after all.
-    pub(crate) fn revive(&mut self, term: Term, surviving: &SurvivingVersions, loss: Loss) {
+    pub(crate) fn revive(&mut self, term: Term, surviving: &SurvivingVersions, loss: LossCause) {
         if let Some(old) = self.old.iter_mut().find(|old| old.term == term) {
             old.surviving.clone_from(surviving);
             old.loss = loss;
@@ -98,14 +98,19 @@ impl Terms {
     }
 
     /// Ends the current term, and begins one of which none of the `locations` knows yet.
-    pub(crate) fn begin(&mut self, ended: OldTerm, locations: usize, replicas: &mut Replicas) {
+    pub(crate) fn advance(
+        &mut self,
+        ended: OldTerm,
+        location_count: usize,
+        replicas: &mut Replicas,
+    ) {
         for old in &mut self.old {
             for (&key, version) in &mut old.surviving.written {
-                *version = replicas.older(key, *version, ended.surviving.of(key));
+                *version = replicas.older(key, *version, ended.surviving.get(key));
             }
         }
 
-        self.by_location.resize(locations, self.current);
+        self.by_location.resize(location_count, self.current);
         self.old.push(ended);
         self.current.0 += 1;
     }
@@ -126,7 +131,7 @@ impl Terms {
 
 impl ReplicaGroup<'_> {
     /// The term of the data of a replica.
-    pub(crate) fn term_of(&self, replica: ReplicaIx) -> Term {
+    pub(crate) fn replica_term(&self, replica: ReplicaIx) -> Term {
         self.terms.at(self.placement.at[replica])
     }
 
@@ -142,7 +147,7 @@ impl ReplicaGroup<'_> {
     pub(crate) fn surviving_version(&mut self, replica: ReplicaIx, key: KeyId) -> Version {
         let held = self.replicas.latest_version(replica, key);
         match self.terms.old_at(self.placement.at[replica]) {
-            Some(old) => self.replicas.older(key, held, old.surviving.of(key)),
+            Some(old) => self.replicas.older(key, held, old.surviving.get(key)),
             None => held,
         }
     }

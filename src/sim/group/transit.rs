@@ -7,11 +7,11 @@ use edgelag_model::replication::{Delivery, Participant};
 use super::ReplicaGroup;
 use crate::context::Context;
 use crate::faults::Faults;
-use crate::faults::connections::STREAM_PATIENCE;
+use crate::faults::connections::STREAM_RETRANSMIT_LIMIT;
 use crate::faults::links::{Dropped, Transmission};
 use crate::message::Endpoints;
 use crate::trial::MemberMessage;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// A message between members of an exchange, before it is sent.
 #[derive(Clone, Copy, Debug)]
@@ -33,7 +33,7 @@ pub(crate) struct Transit {
 }
 
 impl Transit {
-    const fn at_once(delay: Duration) -> Transit {
+    const fn unbuffered(delay: Duration) -> Transit {
         Transit {
             delay,
             held: Duration::ZERO,
@@ -41,18 +41,26 @@ impl Transit {
     }
 
     /// The transit of a message that its connection sends at `sent.at`, now or later.
-    fn with_faults(faults: &Faults, sent: Transmission, now: Time) -> Result<Transit, Dropped> {
-        let silence = sent.at.since(now);
+    fn with_faults(
+        faults: &Faults,
+        transmission: Transmission,
+        now: Time,
+    ) -> Result<Transit, Dropped> {
+        let silence = transmission.at.since(now);
         Ok(Transit {
-            delay: sent.delay + silence + faults.extra_delay(sent)?,
-            held: silence + faults.retransmission_delay(&sent)?,
+            delay: transmission.delay + silence + faults.extra_delay(transmission)?,
+            held: silence + faults.retransmission_delay(&transmission)?,
         })
     }
 }
 
 impl ReplicaGroup<'_> {
     /// The location of a member of an exchange.
-    pub(crate) fn location_of(&self, node: Participant, coordinator: LocationIx) -> LocationIx {
+    pub(crate) fn participant_location(
+        &self,
+        node: Participant,
+        coordinator: LocationIx,
+    ) -> LocationIx {
         match node {
             Participant::Coordinator => coordinator,
             Participant::Replica(replica) => self.placement.at[replica],
@@ -60,10 +68,10 @@ impl ReplicaGroup<'_> {
     }
 
     /// The locations of the sender and the receiver of a message.
-    pub(crate) fn endpoints_of(&self, trip: MemberMessage, coordinator: LocationIx) -> Endpoints {
+    pub(crate) fn endpoints(&self, trip: MemberMessage, coordinator: LocationIx) -> Endpoints {
         Endpoints {
-            from: self.location_of(trip.from, coordinator),
-            to: self.location_of(trip.to, coordinator),
+            from: self.participant_location(trip.from, coordinator),
+            to: self.participant_location(trip.to, coordinator),
         }
     }
 
@@ -81,8 +89,8 @@ impl ReplicaGroup<'_> {
         let delay_stream = match outgoing.delivery {
             Delivery::Independent | Delivery::InOrder => outgoing.rng_stream,
             // All messages of a batch have the same delay, whatever their exchange.
-            Delivery::Batched(batch) => Purpose::Together
-                .of(self.stream)
+            Delivery::Batched(batch) => StreamLabel::MessageBatch
+                .stream(self.stream)
                 .substream(u64::from(batch)),
         };
         let delay = context.trial.member_delay(
@@ -93,29 +101,29 @@ impl ReplicaGroup<'_> {
         );
 
         if let Some(faults) = &context.faults
-            && !faults.is_calm(context.now())
+            && !faults.is_healthy(context.now())
         {
-            return Some(self.member_delay_with_faults(context, faults, outgoing, delay));
+            return Some(self.apply_network_faults(context, faults, outgoing, delay));
         }
-        Some(Ok(Transit::at_once(delay)))
+        Some(Ok(Transit::unbuffered(delay)))
     }
 
     /// Adds the effect of faults to the `delay` of a message between members of an exchange.
-    fn member_delay_with_faults(
+    fn apply_network_faults(
         &self,
         context: &Context,
         faults: &Faults,
         outgoing: OutgoingMessage,
         delay: Duration,
     ) -> Result<Transit, Dropped> {
-        let ends = self.endpoints_of(outgoing.trip, outgoing.coordinator);
+        let endpoints = self.endpoints(outgoing.trip, outgoing.coordinator);
         let loss_stream = outgoing.trip.loss_stream(outgoing.rng_stream);
-        let sent = context.transmission(self.index, ends, delay, loss_stream);
+        let transmission = context.transmission(self.index, endpoints, delay, loss_stream);
 
         match outgoing.delivery {
-            Delivery::InOrder => self.stream_delay(faults, sent),
+            Delivery::InOrder => self.stream_delay(faults, transmission),
             Delivery::Independent | Delivery::Batched(_) => {
-                Transit::with_faults(faults, sent, sent.at)
+                Transit::with_faults(faults, transmission, transmission.at)
             }
         }
     }
@@ -133,10 +141,10 @@ impl ReplicaGroup<'_> {
     pub(crate) fn base_round_trip(
         &self,
         context: &Context,
-        one: ReplicaIx,
-        other: ReplicaIx,
+        replica: ReplicaIx,
+        peer: ReplicaIx,
     ) -> Duration {
-        self.base_delay(context, one, other) + self.base_delay(context, other, one)
+        self.base_delay(context, replica, peer) + self.base_delay(context, peer, replica)
     }
 
     /// The delay of a request for missed writes, or of its response, over the connection between
@@ -149,45 +157,49 @@ impl ReplicaGroup<'_> {
     ) -> Result<Transit, Dropped> {
         let delay = self.base_delay(context, from, to);
         let Some(faults) = &context.faults else {
-            return Ok(Transit::at_once(delay));
+            return Ok(Transit::unbuffered(delay));
         };
 
-        let sent = Transmission {
+        let transmission = Transmission {
             from: self.placement.at[from],
             to: self.placement.at[to],
             at: context.now(),
             delay,
             rng_stream: self.stream.named("missed"),
             // A request for missed writes is repeated when the connection resumes.
-            patience: Duration::ZERO,
+            retransmit_limit: Duration::ZERO,
         };
-        self.stream_delay(faults, sent)
+        self.stream_delay(faults, transmission)
     }
 
     /// The transit of a message over the connection that two replicas share. After a
     /// link failure, it resumes later. What it could not deliver within the patience of the sender,
     /// replicas then request.
-    fn stream_delay(&self, faults: &Faults, sent: Transmission) -> Result<Transit, Dropped> {
-        let is_cut = faults.is_partitioned(sent.from, sent.to);
+    fn stream_delay(
+        &self,
+        faults: &Faults,
+        transmission: Transmission,
+    ) -> Result<Transit, Dropped> {
+        let is_partitioned = faults.is_partitioned(transmission.from, transmission.to);
         let silence = if self.keeps_connections() {
-            faults.remaining_silence(sent.from, sent.to, sent.at)
+            faults.remaining_stall(transmission.from, transmission.to, transmission.at)
         } else {
             Duration::ZERO
         };
-        if is_cut && silence > sent.patience {
+        if is_partitioned && silence > transmission.retransmit_limit {
             return Err(Dropped);
         }
 
         let resumed = Transmission {
-            at: sent.at + silence,
-            patience: if is_cut {
-                sent.patience
+            at: transmission.at + silence,
+            retransmit_limit: if is_partitioned {
+                transmission.retransmit_limit
             } else {
-                STREAM_PATIENCE
+                STREAM_RETRANSMIT_LIMIT
             },
-            ..sent
+            ..transmission
         };
-        Transit::with_faults(faults, resumed, sent.at)
+        Transit::with_faults(faults, resumed, transmission.at)
     }
 
     /// Whether connections between replicas survive a link failure. Replicas that elect a leader
@@ -197,10 +209,10 @@ impl ReplicaGroup<'_> {
     }
 
     /// Whether two replicas can exchange messages in both directions.
-    pub(crate) fn reaches(&self, context: &Context, one: ReplicaIx, other: ReplicaIx) -> bool {
+    pub(crate) fn reaches(&self, context: &Context, replica: ReplicaIx, peer: ReplicaIx) -> bool {
         let Some(faults) = &context.faults else {
             return true;
         };
-        faults.are_connected(self.placement.at[one], self.placement.at[other])
+        faults.are_connected(self.placement.at[replica], self.placement.at[peer])
     }
 }

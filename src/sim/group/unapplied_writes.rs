@@ -24,7 +24,7 @@ pub(crate) struct UnappliedWrite {
     /// `None` if the follower has dropped it.
     pub(crate) write: Option<ReceivedWrite>,
     /// The exchange that waits for the replay; `None` for a write from a catch-up.
-    pub(crate) exchange: Option<Hold>,
+    pub(crate) replica_op: Option<Hold>,
     due: Time,
 }
 
@@ -34,32 +34,32 @@ pub(crate) struct UnappliedWrites {
     /// For each follower with a `replay_lag`, in the order in which it applies them.
     queues: FxHashMap<ReplicaIx, VecDeque<UnappliedWrite>>,
     /// When the replays end that have begun before the follower knew of the commit.
-    begun: FxHashMap<ReceivedWrite, Time>,
+    early_replays: FxHashMap<ReceivedWrite, Time>,
 }
 
 impl UnappliedWrites {
     /// Records when the replay of a write ends that may not be applied yet.
-    pub(crate) fn begin(&mut self, write: ReceivedWrite, ends: Time) {
-        self.begun.insert(write, ends);
+    pub(crate) fn start_early_replay(&mut self, write: ReceivedWrite, ends_at: Time) {
+        self.early_replays.insert(write, ends_at);
     }
 
-    /// Forgets and returns the time that [`UnappliedWrites::begin`] has recorded.
-    pub(crate) fn take_begun(&mut self, write: ReceivedWrite) -> Option<Time> {
-        self.begun.remove(&write)
+    /// Forgets and returns the time that [`UnappliedWrites::start_early_replay`] has recorded.
+    pub(crate) fn take_early_replay(&mut self, write: ReceivedWrite) -> Option<Time> {
+        self.early_replays.remove(&write)
     }
 
     /// Queues a write. Returns when it is due: at `earliest`, but not before an earlier write.
     pub(crate) fn push(
         &mut self,
         write: ReceivedWrite,
-        exchange: Option<Hold>,
+        replica_op: Option<Hold>,
         earliest: Time,
     ) -> Time {
         let queue = self.queues.entry(write.replica).or_default();
         let due = queue.back().map_or(earliest, |last| last.due.max(earliest));
         queue.push_back(UnappliedWrite {
             write: Some(write),
-            exchange,
+            replica_op,
             due,
         });
         due
@@ -77,7 +77,10 @@ impl UnappliedWrites {
     /// The newest version of each key that any of these replicas has yet to apply.
     pub(crate) fn newest(&self, replicas: &[ReplicaIx]) -> FxHashMap<KeyId, Version> {
         let mut newest = FxHashMap::default();
-        for queue in replicas.iter().filter_map(|at| self.queues.get(at)) {
+        for queue in replicas
+            .iter()
+            .filter_map(|replica| self.queues.get(replica))
+        {
             for write in queue.iter().filter_map(|unapplied| unapplied.write) {
                 let version = newest.entry(write.key).or_insert(write.version);
                 *version = write.version.max(*version);
@@ -91,10 +94,10 @@ impl UnappliedWrites {
     pub(crate) fn drop_if(
         &mut self,
         replica: ReplicaIx,
-        is_dropped: impl Fn(ReceivedWrite) -> bool,
+        predicate: impl Fn(ReceivedWrite) -> bool,
     ) {
         for unapplied in self.queues.get_mut(&replica).into_iter().flatten() {
-            unapplied.write.take_if(|write| is_dropped(*write));
+            unapplied.write.take_if(|write| predicate(*write));
         }
     }
 }

@@ -3,7 +3,7 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, ReplicaIx, Version};
-use edgelag_model::replication::{Applied, Replicas};
+use edgelag_model::replication::{AppliedVersion, Replicas};
 
 use crate::group::terms::Term;
 use crate::hold::Hold;
@@ -29,24 +29,28 @@ impl VersionWaiters {
 
     /// Removes and returns the waiters whose wait for a key has become pointless, in the order of
     /// keys.
-    pub(crate) fn take_outlived(
+    pub(crate) fn take_if(
         &mut self,
-        is_outlived: impl Fn(KeyId, &VersionWaiter) -> bool,
+        predicate: impl Fn(KeyId, &VersionWaiter) -> bool,
     ) -> Vec<VersionWaiter> {
-        let mut outlived = Vec::new();
+        let mut released = Vec::new();
         self.0.retain(|&key, waiters| {
-            let taken = waiters.extract_if(.., |waiter| is_outlived(key, waiter));
-            outlived.extend(taken.map(|waiter| (key, waiter)));
+            let taken = waiters.extract_if(.., |waiter| predicate(key, waiter));
+            released.extend(taken.map(|waiter| (key, waiter)));
             !waiters.is_empty()
         });
 
-        outlived.sort_by_key(|&(key, _)| key.0);
-        outlived.into_iter().map(|(_, waiter)| waiter).collect()
+        released.sort_by_key(|&(key, _)| key.0);
+        released.into_iter().map(|(_, waiter)| waiter).collect()
     }
 
     /// Removes and returns the reads whose version has arrived, in the order in which they began to
     /// wait.
-    pub(crate) fn take_ready(&mut self, applied: &Applied, replicas: &Replicas) -> Vec<Hold> {
+    pub(crate) fn take_ready(
+        &mut self,
+        applied: &AppliedVersion,
+        replicas: &Replicas,
+    ) -> Vec<Hold> {
         let Some(waiters) = self.0.get_mut(&applied.key) else {
             return Vec::new();
         };

@@ -8,33 +8,33 @@ use rand_distr::Distribution;
 use rand_distr::weighted::WeightedAliasIndex;
 
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Rng, RngStream};
-use edgelag_model::case::{Case, Namespace, Population};
+use edgelag_model::case::{Case, ClientGroup, Namespace};
 use edgelag_model::network::{Leg, LinkDelay};
-use edgelag_model::replication::{ExchangeKind, IsolatedWrite, PossibleRoute, Route};
+use edgelag_model::replication::{IsolatedWrite, PossibleRoute, ReplicaOpKind, Route};
 
-use super::round_trips::{DrawnRoundTrips, Legs};
-use super::threshold::ThresholdCalculator;
-use crate::counters::Observations;
+use super::round_trips::{Legs, RoundTripSampler};
+use super::time_to_visibility::VisibilityCalculator;
+use crate::counters::TrialResult;
 use crate::message::Endpoints;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 use crate::trial::{OnProgress, Trial};
 
 /// The key of an isolated operation has no influence, because the operation meets no other.
 const ANY_KEY: KeyId = KeyId(0);
 
 /// Number of pairs between two progress reports.
-const PAIRS_BETWEEN_CHECKS: u64 = 1 << 14;
+const PAIRS_PER_PROGRESS_REPORT: u64 = 1 << 14;
 
 /// Number of pairs that take as much computing time as one operation of simulated traffic.
 const PAIRS_PER_OPERATION: f64 = 10.0;
 
 /// The share of a trial's computing time that its traffic takes, 0 to 1. Isolated writes take the
 /// rest.
-pub(crate) fn share_of_traffic(case: &Case) -> f64 {
+pub(crate) fn traffic_cpu_fraction(case: &Case) -> f64 {
     let operations_per_second: f64 = case
-        .populations
+        .client_groups
         .iter()
-        .map(Population::operations_per_second)
+        .map(ClientGroup::operations_per_second)
         .sum();
     let operations = operations_per_second * case.simulated_span().as_secs_f64();
 
@@ -51,12 +51,8 @@ fn pair_count(case: &Case) -> f64 {
 }
 
 /// Draws the isolated writes of all namespaces. Returns `false` if the trial was canceled.
-pub(crate) fn draw(
-    trial: &Trial,
-    observations: &mut Observations,
-    on_progress: &OnProgress,
-) -> bool {
-    let progress_per_check = PAIRS_BETWEEN_CHECKS as f64 / pair_count(trial.case);
+pub(crate) fn draw(trial: &Trial, result: &mut TrialResult, on_progress: &OnProgress) -> bool {
+    let progress_step = PAIRS_PER_PROGRESS_REPORT as f64 / pair_count(trial.case);
 
     for (position, namespace) in trial.case.namespaces.iter().enumerate() {
         let visibility = &namespace.visibility;
@@ -64,20 +60,24 @@ pub(crate) fn draw(
             continue;
         }
 
-        let mut pairs = Pairs::new(trial, NamespaceIx::from_position(position));
-        let thresholds = &mut observations.namespaces[position].total.thresholds;
-        for number in 0..visibility.isolated_writes {
-            if number.is_multiple_of(PAIRS_BETWEEN_CHECKS) && !on_progress(progress_per_check) {
+        let mut sampler = PairSampler::new(trial, NamespaceIx::from_position(position));
+        let visibility_times = &mut result.namespaces[position].total.thresholds;
+        for pair_index in 0..visibility.isolated_writes {
+            if pair_index.is_multiple_of(PAIRS_PER_PROGRESS_REPORT) && !on_progress(progress_step) {
                 return false;
             }
-            thresholds.record(pairs.draw_threshold(number), &visibility.delays, 1);
+            visibility_times.record(
+                sampler.draw_time_to_visibility(pair_index),
+                &visibility.delays,
+                1,
+            );
         }
     }
     true
 }
 
 /// Draws the pairs of one namespace.
-struct Pairs<'a> {
+struct PairSampler<'a> {
     namespace: &'a Namespace,
     /// The coordinators of writes, weighted by their rates.
     writers: Weighted<Coordinator<'a>>,
@@ -91,11 +91,11 @@ struct Pairs<'a> {
     rng: Rng,
     /// The write of the current pair.
     write: IsolatedWrite,
-    calculator: ThresholdCalculator,
+    calculator: VisibilityCalculator,
 }
 
-impl<'a> Pairs<'a> {
-    fn new(trial: &'a Trial, index: NamespaceIx) -> Pairs<'a> {
+impl<'a> PairSampler<'a> {
+    fn new(trial: &'a Trial, index: NamespaceIx) -> PairSampler<'a> {
         let namespace = &trial.case.namespaces[index];
         let rng_stream = trial.stream(namespace).named("isolated writes");
 
@@ -106,7 +106,7 @@ impl<'a> Pairs<'a> {
             .map(|&location| read_routes(trial, namespace, location, rng_stream.named("readers")))
             .collect();
 
-        Pairs {
+        PairSampler {
             namespace,
             writers: write_coordinators(trial, index, rng_stream.named("writers")),
             readers,
@@ -114,26 +114,26 @@ impl<'a> Pairs<'a> {
             rng_stream,
             rng: rng_stream.named("pairs").rng(),
             write: IsolatedWrite::new(namespace.placement.count()),
-            calculator: ThresholdCalculator::new(namespace),
+            calculator: VisibilityCalculator::new(namespace),
         }
     }
 
     /// Draws the pair with this number. Returns the time after the commit of its write from which
     /// its read is fresh.
     #[inline]
-    fn draw_threshold(&mut self, number: u64) -> Duration {
-        let pair_stream = self.rng_stream.substream(number);
-        self.draw_write(Purpose::Policy.of(pair_stream));
-        self.draw_read(Purpose::Threshold.of(pair_stream))
+    fn draw_time_to_visibility(&mut self, pair_index: u64) -> Duration {
+        let pair_stream = self.rng_stream.substream(pair_index);
+        self.draw_write(StreamLabel::Policy.stream(pair_stream));
+        self.draw_read(StreamLabel::TimeToVisibility.stream(pair_stream))
     }
 
     #[inline]
     fn draw_write(&mut self, rng_stream: RngStream) {
         let writer = self.writers.choose(&mut self.rng);
-        let exchange = writer.route.for_request(ANY_KEY, rng_stream).exchange();
+        let replica_op = writer.route.for_request(ANY_KEY, rng_stream).replica_op();
 
         self.namespace.policy.compute_isolated_write(
-            &exchange,
+            &replica_op,
             &self.namespace.placement,
             &mut self.write,
             |replica| writer.round_trips[replica].take(),
@@ -151,10 +151,10 @@ impl<'a> Pairs<'a> {
         let ReadRoute { coordinator, hop } = self.readers[self.last_reader].choose(&mut self.rng);
         let route = coordinator.route.for_request(ANY_KEY, rng_stream);
         let hop_delay = hop.map_or(Duration::ZERO, |hop| hop.delay(&mut self.rng));
-        let at_coordinator = self.write.committed + hop_delay;
+        let at_coordinator = self.write.committed_at + hop_delay;
 
         self.calculator
-            .threshold(&route, at_coordinator, &self.write.applied, |replica| {
+            .time_to_visibility(&route, at_coordinator, &self.write.applied_at, |replica| {
                 coordinator.round_trips[replica].take()
             })
             .expect("an isolated write reaches every replica that stores its key")
@@ -166,7 +166,7 @@ struct Coordinator<'a> {
     /// A route that leads to it.
     route: Route<'a>,
     /// The round trips to each replica.
-    round_trips: Vec<DrawnRoundTrips<'a>>,
+    round_trips: Vec<RoundTripSampler<'a>>,
 }
 
 impl<'a> Coordinator<'a> {
@@ -179,9 +179,14 @@ impl<'a> Coordinator<'a> {
     ) -> Coordinator<'a> {
         let mut round_trips = Vec::new();
         for (replica, &location) in (0..).zip(&namespace.placement.at) {
-            let ends = Endpoints::new(route.coordinator(), location);
+            let endpoints = Endpoints::new(route.coordinator(), location);
             let replica_stream = rng_stream.substream(replica);
-            round_trips.push(DrawnRoundTrips::new(trial, legs, ends, replica_stream));
+            round_trips.push(RoundTripSampler::new(
+                trial,
+                legs,
+                endpoints,
+                replica_stream,
+            ));
         }
         Coordinator { route, round_trips }
     }
@@ -209,8 +214,12 @@ fn write_coordinators<'a>(
         .clients(index)
         .flat_map(|clients| &clients.streams)
     {
-        let possible = policy.possible_routes(ExchangeKind::Write, stream.location, placement);
-        for PossibleRoute { route, share } in possible {
+        let routes = policy.possible_routes(ReplicaOpKind::Write, stream.location, placement);
+        for PossibleRoute {
+            route,
+            fraction: share,
+        } in routes
+        {
             let load = loads.entry(route.coordinator()).or_insert(Load {
                 route,
                 writes_per_second: 0.0,
@@ -228,7 +237,7 @@ fn write_coordinators<'a>(
                 trial,
                 namespace,
                 load.route,
-                Legs::OF_WRITE,
+                Legs::WRITE,
                 stream,
             ));
             rates.push(load.writes_per_second);
@@ -257,41 +266,41 @@ fn read_routes<'a>(
     let stream = rng_stream.substream(trial.streams.location(location));
 
     let mut routes = Vec::new();
-    let mut shares = Vec::new();
-    for possible in policy.possible_routes(ExchangeKind::Read, location, placement) {
-        let to = possible.route.coordinator();
+    let mut fractions = Vec::new();
+    for candidate in policy.possible_routes(ReplicaOpKind::Read, location, placement) {
+        let to = candidate.route.coordinator();
         routes.push(ReadRoute {
-            coordinator: Coordinator::new(trial, namespace, possible.route, Legs::OF_READ, stream),
+            coordinator: Coordinator::new(trial, namespace, candidate.route, Legs::READ, stream),
             hop: (to != location).then(|| trial.network.link_delay(Leg::Request, location, to)),
         });
-        shares.push(possible.share);
+        fractions.push(candidate.fraction);
     }
-    Weighted::new(routes, shares)
+    Weighted::new(routes, fractions)
 }
 
 /// Alternatives that are chosen at random, in proportion to their weights.
 struct Weighted<T> {
-    alternatives: Vec<T>,
+    items: Vec<T>,
     /// `None` if there is nothing to choose. Then no random number is drawn.
-    choice: Option<WeightedAliasIndex<f64>>,
+    alias_table: Option<WeightedAliasIndex<f64>>,
 }
 
 impl<T> Weighted<T> {
-    fn new(alternatives: Vec<T>, weights: Vec<f64>) -> Weighted<T> {
-        let choice = if weights.len() > 1 {
+    fn new(items: Vec<T>, weights: Vec<f64>) -> Weighted<T> {
+        let alias_table = if weights.len() > 1 {
             Some(WeightedAliasIndex::new(weights).expect("all weights are positive"))
         } else {
             None
         };
-        Weighted {
-            alternatives,
-            choice,
-        }
+        Weighted { items, alias_table }
     }
 
     #[inline]
     fn choose(&mut self, rng: &mut Rng) -> &mut T {
-        let index = self.choice.as_ref().map_or(0, |choice| choice.sample(rng));
-        &mut self.alternatives[index]
+        let index = self
+            .alias_table
+            .as_ref()
+            .map_or(0, |alias_table| alias_table.sample(rng));
+        &mut self.items[index]
     }
 }

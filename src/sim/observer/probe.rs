@@ -3,14 +3,14 @@
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
 
-use super::selection::Observed;
-use super::{DueEvent, Observers, View};
+use super::selection::ObservationWeight;
+use super::{DueEvent, Observers, TrialView};
 use crate::counters::ProbeOrigin;
 use crate::effect::Commit;
 use crate::event::{ObserverEvent, ProbedWriteId};
 use crate::requests::{Probe, ProbeKind};
-use crate::trial::Part;
-use crate::trial::streams::Purpose;
+use crate::trial::OpScope;
+use crate::trial::streams::StreamLabel;
 
 /// A committed write that is probed.
 #[derive(Clone, Copy, Debug)]
@@ -23,7 +23,7 @@ pub(super) struct ProbedWrite {
     /// The stream from which those of its probes derive.
     stream: RngStream,
     committed: Time,
-    observed: Observed,
+    observed: ObservationWeight,
 }
 
 impl ProbedWrite {
@@ -31,7 +31,7 @@ impl ProbedWrite {
     /// simulates no probing location. Like arrivals, probes end with the trial, or at a pause.
     pub(super) fn probe_events(
         &self,
-        view: &View,
+        view: &TrialView,
         id: ProbedWriteId,
     ) -> impl Iterator<Item = DueEvent> {
         let case = view.context.trial.case;
@@ -58,7 +58,7 @@ impl ProbedWrite {
 
 impl Observers {
     /// Probes a write that commits now, if it belongs to the sample.
-    pub(super) fn probe(&mut self, view: &View, commit: &Commit) {
+    pub(super) fn probe(&mut self, view: &TrialView, commit: &Commit) {
         let now = view.context.now();
         let trial = view.context.trial;
         let visibility = &trial.case.namespaces[commit.namespace].visibility;
@@ -66,10 +66,15 @@ impl Observers {
             return;
         }
 
-        let writes = trial.weight(commit.namespace, commit.write.key, now);
-        let draw = Purpose::Sample.nth(commit.write.rng_stream, 0).bits();
-        let Some(observed) = Observed::select(trial, now, writes, visibility.probed_share, draw)
-        else {
+        let sampling_weight = trial.weight(commit.namespace, commit.write.key, now);
+        let random_bits = StreamLabel::Sample.nth(commit.write.rng_stream, 0).bits();
+        let Some(observed) = ObservationWeight::select(
+            trial,
+            now,
+            sampling_weight,
+            visibility.probed_fraction,
+            random_bits,
+        ) else {
             return;
         };
 
@@ -79,21 +84,21 @@ impl Observers {
             key: commit.write.key,
             version: commit.version,
             writer: commit.from,
-            stream: Purpose::Probe.of(commit.write.rng_stream),
+            stream: StreamLabel::Probe.stream(commit.write.rng_stream),
             committed: now,
             observed,
         };
         self.probed_writes.push(write);
 
         // If only writes are simulated, the probes follow with the reads (`Observers::enter`).
-        if view.context.part == Part::Everything {
-            self.new_events.extend(write.probe_events(view, id));
+        if view.context.scope == OpScope::Everything {
+            self.pending_events.extend(write.probe_events(view, id));
         }
     }
 
     /// Sends a probe from each probing location. `delay` is the index of the delay that has passed
     /// since the commit.
-    pub(super) fn send_probes(&mut self, view: &View, id: ProbedWriteId, delay: u16) {
+    pub(super) fn send_probes(&mut self, view: &TrialView, id: ProbedWriteId, delay: u16) {
         let write = self.probed_writes[id.0 as usize];
         let group = &view.groups[write.namespace];
 
@@ -106,7 +111,7 @@ impl Observers {
                 .stream
                 .substream(u64::from(delay))
                 .substream(view.context.trial.streams.location(location));
-            self.new_probes.push(Probe {
+            self.pending_probes.push(Probe {
                 namespace: write.namespace,
                 location,
                 key: write.key,
@@ -117,9 +122,9 @@ impl Observers {
     }
 
     /// Checks and counts a probe that has returned the version `response`.
-    pub(super) fn probe_answered(
+    pub(super) fn on_probe_response(
         &mut self,
-        view: &View,
+        view: &TrialView,
         id: ProbedWriteId,
         delay: u16,
         location: LocationIx,
@@ -140,9 +145,9 @@ impl Observers {
     fn count_probe(&mut self, write: &ProbedWrite, delay: u16, from: LocationIx, is_fresh: bool) {
         let origin = ProbeOrigin::new(from, write.writer);
         let weight = write.observed.weight;
-        self.tallies[write.namespace].record(write.committed, |tally| {
-            tally.probe_weights.count(weight);
-            tally
+        self.counters[write.namespace].record(write.committed, |counters| {
+            counters.probe_weights.count(weight);
+            counters
                 .location(from)
                 .count_probe(usize::from(delay), origin, is_fresh, weight);
         });
@@ -150,7 +155,7 @@ impl Observers {
 }
 
 /// Whether this part of the trial simulates a location. All namespaces agree on that.
-fn is_simulated(view: &View, location: LocationIx) -> bool {
+fn is_simulated(view: &TrialView, location: LocationIx) -> bool {
     view.tiers
         .first()
         .is_some_and(|tiers| tiers.simulates(location))

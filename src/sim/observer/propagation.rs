@@ -4,71 +4,71 @@
 use edgelag_base::{Duration, LocationIx, ReplicaIx, RngStream, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
-use edgelag_model::replication::{ExchangeKind, ReadPath, ReplicaRoundTrip, Requester};
+use edgelag_model::replication::{ReadPath, ReplicaOpKind, ReplicaRoundTrip, Requester};
 
-use super::followed_writes::FollowedWrite;
-use super::selection::Observed;
-use super::threshold::ThresholdCalculator;
-use crate::counters::{NamespaceTally, Segmented, SpreadWrite, Thresholds};
+use super::selection::ObservationWeight;
+use super::time_to_visibility::VisibilityCalculator;
+use super::tracked_writes::TrackedWrite;
+use crate::counters::{NamespaceCounters, Segmented, SpreadWrite, TimeToVisibility};
 use crate::trial::Trial;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 impl Trial<'_> {
     /// Records the results of a followed write. `since` has, for each reading location, the time
     /// from which it returns no older version; [`Time::NEVER`] if there is none.
-    pub(crate) fn count_followed(
+    pub(crate) fn record_tracked_write(
         &self,
         namespace: &Namespace,
-        followed: &FollowedWrite,
+        tracked: &TrackedWrite,
         since: Vec<Time>,
-        tally: &mut Segmented<NamespaceTally>,
+        counters: &mut Segmented<NamespaceCounters>,
     ) {
-        let Observed { weight, until } = followed.observed;
-        if followed.committed >= until {
+        let ObservationWeight { weight, until } = tracked.observed;
+        if tracked.committed >= until {
             return;
         }
 
         let write = SpreadWrite {
-            order: followed.write.stream.bits() / weight,
-            key: followed.write.key,
-            version: followed.write.version,
-            from: followed.write.from,
-            began: followed.write.began,
-            committed: followed.committed,
+            order: tracked.write.stream.bits() / weight,
+            key: tracked.write.key,
+            version: tracked.write.version,
+            from: tracked.write.from,
+            began: tracked.write.started_at,
+            committed: tracked.committed,
             since,
         };
         let readers = &namespace.visibility.readers;
-        tally.total.count_windows(readers, &write, until, weight);
+        counters.total.count_windows(readers, &write, until, weight);
 
         // A lost disk reopens the windows of all earlier writes. That counts toward the maximum,
         // but in a phase's percentiles it would only measure how long the trial had run.
-        if !tally.segments.is_empty() {
-            let mut first_spread = write.clone();
-            for (since, reader) in first_spread.since.iter_mut().zip(&followed.readers) {
+        if !counters.segments.is_empty() {
+            let mut pre_fault_write = write.clone();
+            for (since, reader) in pre_fault_write.since.iter_mut().zip(&tracked.readers) {
                 *since = reader.closed_before_fault.min(*since);
             }
-            tally.count_windows_by_segment(readers, &first_spread, until, weight);
+            counters.count_windows_by_segment(readers, &pre_fault_write, until, weight);
         }
 
-        let has_spread = write.since.iter().all(|&since| since <= until);
-        if has_spread && write.began < namespace.visibility.examples_until {
-            tally.total.spread.insert(write);
+        let has_propagated = write.since.iter().all(|&since| since <= until);
+        if has_propagated && write.began < namespace.visibility.examples_until {
+            counters.total.spread.insert(write);
         }
 
-        if draws_thresholds(namespace) {
-            tally.record(followed.committed, |tally| {
-                self.draw_thresholds(namespace, followed, &mut tally.thresholds);
+        if samples_visibility_times(namespace) {
+            counters.record(tracked.committed, |counters| {
+                self.draw_visibility_times(namespace, tracked, &mut counters.thresholds);
             });
         }
     }
 
     /// Draws one read from each probing location, and records the time after the commit from which
     /// it is fresh. So each write contributes to the whole t-visibility curve.
-    fn draw_thresholds(
+    fn draw_visibility_times(
         &self,
         namespace: &Namespace,
-        followed: &FollowedWrite,
-        thresholds: &mut Thresholds,
+        tracked: &TrackedWrite,
+        visibility_times: &mut TimeToVisibility,
     ) {
         let Namespace {
             policy,
@@ -76,28 +76,34 @@ impl Trial<'_> {
             visibility,
             ..
         } = namespace;
-        let mut calculator = ThresholdCalculator::new(namespace);
+        let mut calculator = VisibilityCalculator::new(namespace);
 
         for &location in &visibility.from {
-            let stream = Purpose::Threshold
-                .of(followed.write.stream)
+            let stream = StreamLabel::TimeToVisibility
+                .stream(tracked.write.stream)
                 .substream(self.streams.location(location));
-            let requester = Requester::new(location, Purpose::Policy.of(stream));
-            let route = policy.route(ExchangeKind::Read, followed.write.key, requester, placement);
+            let requester = Requester::new(location, StreamLabel::Policy.stream(stream));
+            let route = policy.route(ReplicaOpKind::Read, tracked.write.key, requester, placement);
 
             let coordinator = route.coordinator();
-            let request_stream = Purpose::CoordinatorUp.of(stream);
+            let request_stream = StreamLabel::CoordinatorUp.stream(stream);
             let hop = self.hop(Leg::Request, location, coordinator, request_stream);
-            let at_coordinator = followed.committed + hop.unwrap_or(Duration::ZERO);
+            let at_coordinator = tracked.committed + hop.unwrap_or(Duration::ZERO);
 
-            let threshold =
-                calculator.threshold(&route, at_coordinator, &followed.applied, |replica| {
-                    self.draw_read_round_trip(namespace, coordinator, replica, stream)
-                });
+            let time_to_visibility = calculator.time_to_visibility(
+                &route,
+                at_coordinator,
+                &tracked.applied,
+                |replica| self.draw_read_round_trip(namespace, coordinator, replica, stream),
+            );
             // A write that never reaches the queried replicas has no time to visibility. Its
             // staleness window is right-censored instead.
-            if let Some(threshold) = threshold {
-                thresholds.record(threshold, &visibility.delays, followed.observed.weight);
+            if let Some(time_to_visibility) = time_to_visibility {
+                visibility_times.record(
+                    time_to_visibility,
+                    &visibility.delays,
+                    tracked.observed.weight,
+                );
             }
         }
     }
@@ -114,7 +120,7 @@ impl Trial<'_> {
             self.delay_from_replica(namespace, Leg::ReadResponse, replica, coordinator, stream);
 
         ReplicaRoundTrip {
-            out,
+            outbound: out,
             total: out + back,
         }
     }
@@ -123,7 +129,7 @@ impl Trial<'_> {
 /// Whether the followed writes of a namespace yield thresholds. Its reads must go straight to the
 /// replicas and depend on delays alone, and replicas must keep a write once they have it. If it has
 /// isolated writes, only those yield thresholds.
-fn draws_thresholds(namespace: &Namespace) -> bool {
+fn samples_visibility_times(namespace: &Namespace) -> bool {
     let reads_in_one_step = matches!(
         namespace.policy.read_path(),
         ReadPath::Collected | ReadPath::Local

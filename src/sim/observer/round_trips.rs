@@ -9,7 +9,7 @@ use crate::message::Endpoints;
 use crate::trial::Trial;
 
 /// Number of round trips in a block.
-const BLOCK: usize = 64;
+const BATCH_SIZE: usize = 64;
 
 /// The two kinds of messages that make a round trip.
 #[derive(Clone, Copy, Debug)]
@@ -19,31 +19,31 @@ pub(super) struct Legs {
 }
 
 impl Legs {
-    pub(super) const OF_WRITE: Legs = Legs {
+    pub(super) const WRITE: Legs = Legs {
         request: Leg::WriteRequest,
         response: Leg::WriteAck,
     };
-    pub(super) const OF_READ: Legs = Legs {
+    pub(super) const READ: Legs = Legs {
         request: Leg::ReadRequest,
         response: Leg::ReadResponse,
     };
 }
 
 /// An endless supply of round trips from one coordinator to one replica.
-pub(super) struct DrawnRoundTrips<'a> {
+pub(super) struct RoundTripSampler<'a> {
     request: LinkDelay<'a>,
     /// `None` if request and response take half of one measured round trip each.
     response: Option<LinkDelay<'a>>,
     rng: Rng,
     /// The delays of the requests of the current block, in nanoseconds.
-    out: [f64; BLOCK],
+    out: [f64; BATCH_SIZE],
     /// The delays of their responses, in nanoseconds.
-    back: [f64; BLOCK],
+    back: [f64; BATCH_SIZE],
     /// How many round trips of the block have been taken.
-    used: usize,
+    cursor: usize,
 }
 
-impl<'a> DrawnRoundTrips<'a> {
+impl<'a> RoundTripSampler<'a> {
     pub(super) fn new(
         trial: &'a Trial,
         legs: Legs,
@@ -51,42 +51,42 @@ impl<'a> DrawnRoundTrips<'a> {
         rng_stream: RngStream,
     ) -> Self {
         let network = &trial.case.network;
-        let takes_equal_halves = network.halves_round_trips(legs.request, from, to)
+        let splits_rtt = network.halves_round_trips(legs.request, from, to)
             && network.halves_round_trips(legs.response, from, to);
-        let response = if takes_equal_halves {
+        let response = if splits_rtt {
             None
         } else {
             Some(trial.network.link_delay(legs.response, to, from))
         };
 
-        DrawnRoundTrips {
+        RoundTripSampler {
             request: trial.network.link_delay(legs.request, from, to),
             response,
             rng: rng_stream.rng(),
-            out: [0.0; BLOCK],
-            back: [0.0; BLOCK],
-            used: BLOCK,
+            out: [0.0; BATCH_SIZE],
+            back: [0.0; BATCH_SIZE],
+            cursor: BATCH_SIZE,
         }
     }
 
     #[inline]
     pub(super) fn take(&mut self) -> ReplicaRoundTrip {
-        if self.used == BLOCK {
-            self.draw_block();
-            self.used = 0;
+        if self.cursor == BATCH_SIZE {
+            self.refill();
+            self.cursor = 0;
         }
 
-        let out = Duration::from_nanos_f64(self.out[self.used]);
-        let back = Duration::from_nanos_f64(self.back[self.used]);
-        self.used += 1;
+        let out = Duration::from_nanos_f64(self.out[self.cursor]);
+        let back = Duration::from_nanos_f64(self.back[self.cursor]);
+        self.cursor += 1;
 
         ReplicaRoundTrip {
-            out,
+            outbound: out,
             total: out + back,
         }
     }
 
-    fn draw_block(&mut self) {
+    fn refill(&mut self) {
         self.request.sample_each(&mut self.rng, &mut self.out);
         match self.response {
             Some(response) => response.sample_each(&mut self.rng, &mut self.back),

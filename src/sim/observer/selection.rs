@@ -6,14 +6,14 @@ use crate::trial::Trial;
 
 /// How an observed write or a failed flow counts.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Observed {
+pub(super) struct ObservationWeight {
     /// How often it is counted; at least 1.
     pub(super) weight: u64,
     /// The end of the traffic in which it happens: the duration, or a pause of a sample.
     pub(super) until: Time,
 }
 
-impl Observed {
+impl ObservationWeight {
     /// Decides by 64 random `bits` whether a write is observed from `now` on. It stands for this
     /// many `writes`, of which a `share` is to be observed.
     ///
@@ -22,16 +22,17 @@ impl Observed {
     pub(super) fn select(
         trial: &Trial,
         now: Time,
-        writes: u64,
-        share: Probability,
+        sampling_weight: u64,
+        fraction: Probability,
         bits: u64,
-    ) -> Option<Observed> {
-        let wanted = writes as f64 * share.as_f64();
-        let is_rounded_up = Probability::new(wanted.fract()).is_some_and(|it| it.occurs(bits));
-        let weight = wanted as u64 + u64::from(is_rounded_up);
+    ) -> Option<ObservationWeight> {
+        let expected_weight = sampling_weight as f64 * fraction.as_f64();
+        let is_rounded_up = Probability::new(expected_weight.fract())
+            .is_some_and(|probability| probability.occurs(bits));
+        let weight = expected_weight as u64 + u64::from(is_rounded_up);
 
         if weight > 0 && trial.case.measures(now) {
-            Some(Observed {
+            Some(ObservationWeight {
                 weight,
                 until: trial.traffic_until(now),
             })

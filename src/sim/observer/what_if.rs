@@ -2,17 +2,17 @@
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 
-use super::{Observers, View};
+use super::{Observers, TrialView};
 use crate::event::ObserverEvent;
 use crate::group::commits::Oracle;
-use crate::oracle::{CommitReader, Verdict};
+use crate::oracle::{CommitReader, ReadCheck};
 use crate::requests::{Probe, ProbeKind};
 use crate::trace::ReadResult;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// Asks what a read of a key would return at each of several locations.
 #[derive(Clone, Debug)]
-pub struct Question {
+pub struct WhatIfQuery {
     /// The namespace of the key.
     pub namespace: NamespaceIx,
     /// The key that is read.
@@ -34,9 +34,9 @@ pub struct HypotheticalRead {
 
 impl Observers {
     /// Sends probes for a question when its time has come.
-    pub(crate) fn ask(&mut self, question: Question) {
-        self.schedule(question.at, ObserverEvent::AskQuestion);
-        self.question = Some(question);
+    pub(crate) fn schedule_what_if(&mut self, query: WhatIfQuery) {
+        self.schedule(query.at, ObserverEvent::StartWhatIf);
+        self.query = Some(query);
     }
 
     /// The answers to the question that have arrived.
@@ -45,57 +45,57 @@ impl Observers {
     }
 
     /// Starts a read at each location of the question.
-    pub(super) fn send_question(&mut self, view: &View) {
-        let Some(question) = &self.question else {
+    pub(super) fn send_what_if_probes(&mut self, view: &TrialView) {
+        let Some(query) = &self.query else {
             return;
         };
 
-        let question_stream = Purpose::Probe.of(view.groups[question.namespace].stream);
-        for &location in &question.from {
-            let stream = question_stream.substream(view.context.trial.streams.location(location));
-            self.new_probes.push(Probe {
-                namespace: question.namespace,
+        let query_stream = StreamLabel::Probe.stream(view.groups[query.namespace].stream);
+        for &location in &query.from {
+            let stream = query_stream.substream(view.context.trial.streams.location(location));
+            self.pending_probes.push(Probe {
+                namespace: query.namespace,
                 location,
-                key: question.key,
+                key: query.key,
                 rng_stream: stream,
-                kind: ProbeKind::Question,
+                kind: ProbeKind::WhatIf,
             });
         }
     }
 
     /// Records the answer to one read of the question; `None` if the read failed.
-    pub(super) fn question_answered(
+    pub(super) fn on_what_if_response(
         &mut self,
-        view: &View,
+        view: &TrialView,
         location: LocationIx,
         response: Option<Version>,
     ) {
-        let Some(question) = &self.question else {
+        let Some(query) = &self.query else {
             return;
         };
 
         let result = response.map(|version| ReadResult {
             version,
-            verdict: check(view, question, version),
+            check: check(view, query, version),
         });
         self.responses.push(HypotheticalRead { location, result });
     }
 }
 
 /// Checks a read that returns `version` now, without counting it.
-fn check(view: &View, question: &Question, version: Version) -> Verdict {
-    let group = &view.groups[question.namespace];
+fn check(view: &TrialView, query: &WhatIfQuery, version: Version) -> ReadCheck {
+    let group = &view.groups[query.namespace];
     let now = view.context.now();
 
     match &group.commits.oracle {
-        Oracle::Live(ledger) => ledger.check(question.key, version, question.at, now),
+        Oracle::Live(ledger) => ledger.check(query.key, version, query.at, now),
         Oracle::Merged(ledger) => {
             let included = group.probe_joins.included(&group.replicas, version);
-            ledger.check(question.key, included, question.at, now)
+            ledger.check(query.key, included, query.at, now)
         }
 
         Oracle::Past(commits) => {
-            CommitReader::new(commits.clone()).check(question.key, version, question.at, now)
+            CommitReader::new(commits.clone()).check(query.key, version, query.at, now)
         }
     }
 }

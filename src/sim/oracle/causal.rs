@@ -7,8 +7,8 @@
 use edgelag_base::{KeyId, KeyMap, Time};
 
 use super::commits::CommitLog;
+use super::read_check::{ReadCheck, check, newest_committed};
 use super::updates::KeptUpdates;
-use super::verdict::{Verdict, check, newest_committed};
 
 /// Commit times of all writes so far, by key and coordinating replica.
 pub(crate) struct CausalLedger {
@@ -59,20 +59,27 @@ impl CausalLedger {
     /// Checks a read of `key` that begins at `invoked` and returns at `now`. `included` is the
     /// number of writes of each replica in the result. The expected result includes all commits up
     /// to `invoked`.
-    pub(crate) fn check(&self, key: KeyId, included: &[u32], invoked: Time, now: Time) -> Verdict {
-        let mut verdict = Verdict::UNWRITTEN;
+    pub(crate) fn check(
+        &self,
+        key: KeyId,
+        included: &[u32],
+        started_at: Time,
+        now: Time,
+    ) -> ReadCheck {
+        let mut read_check = ReadCheck::UNWRITTEN;
         let Some(history) = self.histories.get(key) else {
-            return verdict;
+            return read_check;
         };
 
         for (writes, &included) in history.iter().zip(included) {
-            let of_replica = writes.check(included as usize, invoked, now);
-            verdict.behind += of_replica.behind;
-            verdict.first_missed = verdict.first_missed.min(of_replica.first_missed);
-            verdict.last_commit = later_commit(verdict.last_commit, of_replica.last_commit);
-            verdict.ahead |= of_replica.ahead;
+            let replica_check = writes.check(included as usize, started_at, now);
+            read_check.behind += replica_check.behind;
+            read_check.first_missed = read_check.first_missed.min(replica_check.first_missed);
+            read_check.last_commit =
+                later_commit(read_check.last_commit, replica_check.last_commit);
+            read_check.ahead |= replica_check.ahead;
         }
-        verdict
+        read_check
     }
 
     /// Counts the committed updates that the final values include. `final_writes` returns, for a
@@ -83,44 +90,44 @@ impl CausalLedger {
         mut final_writes: impl FnMut(KeyId) -> Vec<u32>,
         weight: impl Fn(KeyId, Time) -> u64,
     ) -> KeptUpdates {
-        let mut kept = KeptUpdates::default();
-        for (key, history) in self.histories.ascending() {
+        let mut counts = KeptUpdates::default();
+        for (key, history) in self.histories.iter_sorted() {
             for (writes, included) in history.iter().zip(final_writes(key)) {
-                let among_first = |count| -> u64 {
-                    let commits = writes.commits_of_updates_among_first(count);
+                let prefix_weight = |count| -> u64 {
+                    let commits = writes.update_commit_times(count);
                     commits.map(|at| weight(key, at)).sum()
                 };
-                kept.included += among_first(included as usize);
-                kept.committed += among_first(writes.is_update.len());
+                counts.included += prefix_weight(included as usize);
+                counts.committed += prefix_weight(writes.is_update.len());
             }
         }
-        kept
+        counts
     }
 }
 
 impl ReplicaWrites {
     /// Checks a read whose result includes the first `included` of these writes.
-    fn check(&self, included: usize, invoked: Time, now: Time) -> Verdict {
+    fn check(&self, included: usize, started_at: Time, now: Time) -> ReadCheck {
         let commits = self.log.commits();
-        let newest = newest_committed(commits, invoked, commits.len());
+        let newest = newest_committed(commits, started_at, commits.len());
 
-        Verdict {
+        ReadCheck {
             // All included writes count: the last one may have committed before earlier ones.
             ahead: included > 0 && commits[included - 1].prefix_max > now,
-            ..check(commits, newest, included, invoked, now)
+            ..check(commits, newest, included, started_at, now)
         }
     }
 
-    fn commits_of_updates_among_first(&self, count: usize) -> impl Iterator<Item = Time> {
+    fn update_commit_times(&self, prefix_len: usize) -> impl Iterator<Item = Time> {
         let writes = self.log.commits().iter().zip(&self.is_update);
         writes
-            .take(count)
+            .take(prefix_len)
             .filter(|&(commit, &is_update)| is_update && !commit.is_pending())
             .map(|(commit, _)| commit.at)
     }
 }
 
-/// The later of two values of [`Verdict::last_commit`]. A plain `max` would be wrong, because
+/// The later of two values of [`ReadCheck::last_commit`]. A plain `max` would be wrong, because
 /// [`Time::NEVER`] means that there is no commit.
 fn later_commit(a: Time, b: Time) -> Time {
     match (a, b) {
@@ -144,7 +151,7 @@ mod tests {
     /// 35, a read with (1, 0) misses two commits, the first at 20. Reads with (2, 0) or (1, 1) miss
     /// one. At 15 only the first write counts.
     #[test]
-    fn committed_writes_that_are_not_included_are_missed() {
+    fn read_misses_commits_outside_version_vector() {
         let mut ledger = CausalLedger::new(2);
         for (replica, is_update) in [(0, true), (0, false), (1, true)] {
             ledger.issue(KEY, replica, is_update);
@@ -153,23 +160,23 @@ mod tests {
         ledger.commit(KEY, 1, 1, at(20));
         ledger.commit(KEY, 0, 2, at(30));
 
-        for (included, invoked, behind, first_missed, last_commit) in [
+        for (included, started_at, behind, first_missed, last_commit) in [
             ([1, 0], at(35), 2, at(20), at(30)),
             ([2, 0], at(35), 1, at(20), at(30)),
             ([1, 1], at(35), 1, at(30), at(30)),
             ([2, 1], at(35), 0, Time::NEVER, at(30)),
             ([0, 0], at(15), 1, at(10), at(10)),
         ] {
-            let verdict = ledger.check(KEY, &included, invoked, invoked);
-            assert_eq!(verdict.behind, behind, "{included:?}");
-            assert_eq!(verdict.first_missed, first_missed, "{included:?}");
-            assert_eq!(verdict.last_commit, last_commit, "{included:?}");
+            let read_check = ledger.check(KEY, &included, started_at, started_at);
+            assert_eq!(read_check.behind, behind, "{included:?}");
+            assert_eq!(read_check.first_missed, first_missed, "{included:?}");
+            assert_eq!(read_check.last_commit, last_commit, "{included:?}");
         }
 
         let before_all_commits = ledger.check(KEY, &[0, 0], at(5), at(5));
-        assert_eq!(before_all_commits, Verdict::UNWRITTEN);
-        let of_another_key = ledger.check(KeyId(1), &[0, 0], at(35), at(35));
-        assert_eq!(of_another_key, Verdict::UNWRITTEN);
+        assert_eq!(before_all_commits, ReadCheck::UNWRITTEN);
+        let other_key_check = ledger.check(KeyId(1), &[0, 0], at(35), at(35));
+        assert_eq!(other_key_check, ReadCheck::UNWRITTEN);
 
         assert_eq!(
             ledger
@@ -183,7 +190,7 @@ mod tests {
     /// ahead because of the first, and a read with none misses one. At 20 it misses two, the first
     /// at 10.
     #[test]
-    fn commits_of_one_replica_may_come_out_of_order() {
+    fn handles_out_of_order_commits() {
         let mut ledger = CausalLedger::new(1);
         ledger.issue(KEY, 0, false);
         ledger.issue(KEY, 0, false);
@@ -195,15 +202,15 @@ mod tests {
 
         ledger.commit(KEY, 0, 1, at(20));
         assert!(!ledger.check(KEY, &[2], at(20), at(20)).ahead);
-        let verdict = ledger.check(KEY, &[0], at(20), at(20));
-        assert_eq!(verdict.behind, 2);
-        assert_eq!(verdict.first_missed, at(10));
+        let read_check = ledger.check(KEY, &[0], at(20), at(20));
+        assert_eq!(read_check.behind, 2);
+        assert_eq!(read_check.first_missed, at(10));
     }
 
     /// Commits at 10, 20, … alternate between three replicas. The verdict of every read matches a
     /// count over the list of writes.
     #[test]
-    fn causal_verdicts_match_a_count_over_all_writes() {
+    fn check_matches_brute_force() {
         let mut ledger = CausalLedger::new(3);
         let mut writes = Vec::new();
         for index in 0..30 {
@@ -216,18 +223,18 @@ mod tests {
         }
 
         for included in [[0, 0, 0], [3, 1, 7], [10, 10, 10], [10, 0, 5], [1, 9, 9]] {
-            for invoked in (0..320).step_by(7).map(at) {
+            for started_at in (0..320).step_by(7).map(at) {
                 let mut missed = Vec::new();
                 for &(replica, number, committed) in &writes {
-                    if committed <= invoked && number > included[replica] {
+                    if committed <= started_at && number > included[replica] {
                         missed.push(committed);
                     }
                 }
 
-                let verdict = ledger.check(KEY, &included, invoked, invoked);
-                assert_eq!(verdict.behind as usize, missed.len());
+                let read_check = ledger.check(KEY, &included, started_at, started_at);
+                assert_eq!(read_check.behind as usize, missed.len());
                 assert_eq!(
-                    verdict.first_missed,
+                    read_check.first_missed,
                     *missed.first().unwrap_or(&Time::NEVER)
                 );
             }

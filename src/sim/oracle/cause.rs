@@ -1,7 +1,7 @@
 //! The cause of a stale read. Each stale read has exactly one.
 
 use edgelag_base::Time;
-use edgelag_model::cache::{Freshness, Hit, KeptBy, Snapshot, Tier};
+use edgelag_model::cache::{Freshness, Hit, KeptBy, ReadResponse, Tier};
 
 /// How the first tier of caches answered a request; `Fetched` if there are no caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -87,29 +87,29 @@ impl Cause {
 /// The cause of a stale read whose first missed commit was at `missed`.
 ///
 /// The blame goes to a component that holds the old value when it is read. A cache that answers
-/// with an overwritten value has found that component, and named it in [`Snapshot::kept_by`].
+/// with an overwritten value has found that component, and named it in [`ReadResponse::kept_by`].
 ///
 /// `source` is how the tier `first` has answered the request. Whatever made replicas return the old
 /// value after the commit counts as [`Cause::ReplicaBehind`] here.
 pub(crate) fn cause(
-    first: Tier,
+    first_tier: Tier,
     source: ResponseSource,
-    snapshot: Snapshot,
-    missed: Time,
+    response: ReadResponse,
+    missed_at: Time,
 ) -> Cause {
     // A cached "not found" has a cause of its own, whichever cache held it.
     let unless_negative = |cause: Cause| {
-        if snapshot.is_not_found() {
+        if response.is_not_found() {
             Cause::NegativeEntry
         } else {
             cause
         }
     };
 
-    let kept_by = match (snapshot.kept_by, source) {
+    let kept_by = match (response.kept_by, source) {
         (Some(kept_by), _) => kept_by,
-        (None, _) if missed <= snapshot.read_at => return Cause::ReplicaBehind,
-        (None, ResponseSource::Hit) => KeptBy::Fresh(first),
+        (None, _) if missed_at <= response.read_at => return Cause::ReplicaBehind,
+        (None, ResponseSource::Hit) => KeptBy::Fresh(first_tier),
         (None, ResponseSource::Revalidating) => KeptBy::Revalidating,
         (None, ResponseSource::StaleIfError) => KeptBy::StaleIfError,
         (None, ResponseSource::Coalesced) => return Cause::Coalesced,

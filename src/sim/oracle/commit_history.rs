@@ -6,12 +6,12 @@ use edgelag_base::{KeyId, KeySet, Time, Version};
 
 use super::commits::Commit;
 use super::ledger::Ledger;
-use super::verdict::{Verdict, check, newest_committed};
+use super::read_check::{ReadCheck, check, newest_committed};
 
 /// Commit times of all versions of all keys, in one list that threads can share.
 #[derive(Debug)]
 pub(crate) struct CommitHistory {
-    written: Arc<KeySet>,
+    written_keys: Arc<KeySet>,
     /// For each written key, the index of its first commit. A last entry holds the length of
     /// `commits`.
     starts: Vec<u32>,
@@ -21,17 +21,17 @@ pub(crate) struct CommitHistory {
 
 impl From<&Ledger> for CommitHistory {
     fn from(ledger: &Ledger) -> CommitHistory {
-        let mut written = Vec::new();
+        let mut written_keys = Vec::new();
         let mut starts = vec![0];
         let mut commits = Vec::new();
-        for (key, of_key) in ledger.commits() {
-            written.push(key);
-            commits.extend_from_slice(of_key);
+        for (key, key_commits) in ledger.commits() {
+            written_keys.push(key);
+            commits.extend_from_slice(key_commits);
             starts.push(commits.len() as u32);
         }
 
         CommitHistory {
-            written: Arc::new(KeySet::new(&written)),
+            written_keys: Arc::new(KeySet::new(&written_keys)),
             starts,
             commits,
         }
@@ -40,8 +40,8 @@ impl From<&Ledger> for CommitHistory {
 
 impl CommitHistory {
     /// The keys with at least one write, committed or not.
-    pub(crate) fn written(&self) -> Arc<KeySet> {
-        Arc::clone(&self.written)
+    pub(crate) fn written_keys(&self) -> Arc<KeySet> {
+        Arc::clone(&self.written_keys)
     }
 }
 
@@ -76,7 +76,7 @@ impl CommitReader {
 
     /// Returns to the beginning of the history. This changes no verdict; it only speeds up the
     /// searches for early reads.
-    pub(crate) fn restart(&mut self) {
+    pub(crate) fn rewind(&mut self) {
         for cursor in &mut self.cursors {
             cursor.newest = 0;
         }
@@ -88,19 +88,19 @@ impl CommitReader {
         &mut self,
         key: KeyId,
         version: Version,
-        invoked: Time,
+        started_at: Time,
         now: Time,
-    ) -> Verdict {
-        let Some(index) = self.history.written.rank(key) else {
-            return Verdict::UNWRITTEN;
+    ) -> ReadCheck {
+        let Some(index) = self.history.written_keys.rank(key) else {
+            return ReadCheck::UNWRITTEN;
         };
 
         let commits = self.commits(index);
-        let newest = newest_committed(commits, invoked, self.cursors[index].newest as usize);
-        let verdict = check(commits, newest, version.number() as usize, invoked, now);
+        let newest = newest_committed(commits, started_at, self.cursors[index].newest as usize);
+        let read_check = check(commits, newest, version.number() as usize, started_at, now);
 
         self.cursors[index].newest = newest as u32;
-        verdict
+        read_check
     }
 
     /// Loads the data for checking a key into the processor's cache.
@@ -109,7 +109,7 @@ impl CommitReader {
     /// load. No branch depends on the loaded value, so the processor can load the data of many keys
     /// in parallel.
     pub(crate) fn prefetch(&self, key: KeyId) -> u64 {
-        let cursor = self.cursors[self.history.written.rank_or_zero(key)];
+        let cursor = self.cursors[self.history.written_keys.rank_or_zero(key)];
         let commits = &self.history.commits;
 
         let next = (cursor.start + cursor.newest) as usize;

@@ -151,7 +151,7 @@ mod tests {
     /// Commits at 10, 20, …, 1000: at time t the first t / 10 versions have committed, for any
     /// guess.
     #[test]
-    fn the_search_result_does_not_depend_on_the_guess() {
+    fn search_result_is_independent_of_guess() {
         let mut log = CommitLog::default();
         for _ in 0..100 {
             log.push_pending();

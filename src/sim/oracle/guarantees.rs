@@ -27,7 +27,7 @@ impl Guarantee {
 pub struct ViolatedGuarantees(u8);
 
 impl ViolatedGuarantees {
-    pub(super) fn add(&mut self, guarantee: Guarantee) {
+    pub(super) fn insert(&mut self, guarantee: Guarantee) {
         self.0 |= guarantee.bit();
     }
 
@@ -39,10 +39,10 @@ impl ViolatedGuarantees {
 
 impl FromIterator<Guarantee> for ViolatedGuarantees {
     fn from_iter<I: IntoIterator<Item = Guarantee>>(guarantees: I) -> ViolatedGuarantees {
-        let mut violated = ViolatedGuarantees::default();
+        let mut violations = ViolatedGuarantees::default();
         for guarantee in guarantees {
-            violated.add(guarantee);
+            violations.insert(guarantee);
         }
-        violated
+        violations
     }
 }

@@ -3,7 +3,7 @@
 use edgelag_base::{Duration, KeyId, KeyMap, Time, Version};
 
 use super::commits::{Commit, CommitLog};
-use super::verdict::{Verdict, check, newest_committed};
+use super::read_check::{ReadCheck, check, newest_committed};
 use super::write_order::{Ordinal, WriteOrder};
 
 /// Commit times of all versions of all keys so far.
@@ -32,11 +32,14 @@ pub(crate) struct FreedVersion {
 
 impl Ledger {
     /// Issues the next version of a key to a new write. `absent` marks a delete.
-    pub(crate) fn issue(&mut self, key: KeyId, absent: bool) -> Version {
+    pub(crate) fn issue(&mut self, key: KeyId, is_delete: bool) -> Version {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
         history.log.push_pending();
 
-        Version::new(history.freed + history.log.commits().len() as u32, absent)
+        Version::new(
+            history.freed + history.log.commits().len() as u32,
+            is_delete,
+        )
     }
 
     /// Issues a version whose number is the timestamp `stamp`, to a write that its client has
@@ -47,19 +50,19 @@ impl Ledger {
     pub(crate) fn issue_stamped(
         &mut self,
         key: KeyId,
-        stamp: u32,
-        absent: bool,
-        begun: Time,
+        timestamp: u32,
+        is_delete: bool,
+        started_at: Time,
     ) -> Version {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
-        self.has_freed_too_early |= history.may_have_freed(stamp);
+        self.has_freed_too_early |= history.may_have_freed(timestamp);
 
-        let mut version = Version::new(stamp, absent);
-        while history.has(self.order.ordinal(key, version)) {
-            version = Version::new(version.number() + 1, absent);
+        let mut version = Version::new(timestamp, is_delete);
+        while history.contains(self.order.ordinal(key, version)) {
+            version = Version::new(version.number() + 1, is_delete);
         }
 
-        let ordinal = match history.newest_before(begun) {
+        let ordinal = match history.newest_before(started_at) {
             Some(earlier) if earlier.anchor > version.number() => {
                 self.order.ordinal_after(earlier, version)
             }
@@ -126,7 +129,7 @@ impl Ledger {
     }
 
     /// When the first later version than `version` committed; [`Time::NEVER`] if none has.
-    pub(crate) fn replaced_at(&self, key: KeyId, version: Version) -> Time {
+    pub(crate) fn superseded_at(&self, key: KeyId, version: Version) -> Time {
         let Some(history) = self.histories.get(key) else {
             return Time::NEVER;
         };
@@ -170,8 +173,8 @@ impl Ledger {
             .into_iter()
             .flat_map(move |history| {
                 let commits = history.log.commits();
-                (history.rank_of(Ordinal::from_version(after))
-                    ..history.rank_of(Ordinal::from_version(up_to)))
+                (history.ordinal_rank(Ordinal::from_version(after))
+                    ..history.ordinal_rank(Ordinal::from_version(up_to)))
                     .filter(move |&index| {
                         !history.is_discarded(index) && !commits[index].is_pending()
                     })
@@ -194,23 +197,30 @@ impl Ledger {
 
     /// Checks a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
     /// must know all commits up to `now`.
-    pub(crate) fn check(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
+    pub(crate) fn check(
+        &self,
+        key: KeyId,
+        version: Version,
+        started_at: Time,
+        now: Time,
+    ) -> ReadCheck {
         let Some(history) = self.histories.get(key) else {
-            return Verdict::UNWRITTEN;
+            return ReadCheck::UNWRITTEN;
         };
-        let returned = history.rank(&self.order, key, version);
+        let returned_rank = history.rank(&self.order, key, version);
 
         // Fast path: most reads return the newest committed version.
-        if returned == history.newest && returned > 0 && history.last_commit <= invoked {
-            return Verdict {
+        if returned_rank == history.newest && returned_rank > 0 && history.last_commit <= started_at
+        {
+            return ReadCheck {
                 last_commit: history.last_commit,
-                ..Verdict::UNWRITTEN
+                ..ReadCheck::UNWRITTEN
             };
         }
 
         let commits = history.log.commits();
-        let newest = newest_committed(commits, invoked, history.newest);
-        check(commits, newest, returned, invoked, now)
+        let newest = newest_committed(commits, started_at, history.newest);
+        check(commits, newest, returned_rank, started_at, now)
     }
 
     /// Frees the versions before `oldest` that a commit has replaced, and calls `on_freed` with
@@ -230,10 +240,10 @@ impl Ledger {
         }
 
         for (index, commit) in history.log.commits()[..count].iter().enumerate() {
-            let counts = !commit.is_pending() && !history.is_discarded(index);
+            let took_effect = !commit.is_pending() && !history.is_discarded(index);
             on_freed(FreedVersion {
                 number: history.number_at(index),
-                committed: counts.then_some(commit.at),
+                committed: took_effect.then_some(commit.at),
             });
         }
 
@@ -251,14 +261,14 @@ impl Ledger {
     /// Whether [`Ledger::check`] would need a freed commit for a read of `version` that began at
     /// `invoked`.
     #[inline]
-    pub(crate) fn needs_freed(&self, key: KeyId, version: Version, invoked: Time) -> bool {
+    pub(crate) fn needs_freed(&self, key: KeyId, version: Version, started_at: Time) -> bool {
         if self.freed > 0
             && let Some(history) = self.histories.get(key)
             && history.freed > 0
         {
-            let is_newest_kept = history.last_commit <= invoked;
+            let is_newest_kept = history.last_commit <= started_at;
             return history.rank(&self.order, key, version) == 0
-                || (!is_newest_kept && invoked < history.first_commit_after(0));
+                || (!is_newest_kept && started_at < history.first_commit_after(0));
         }
         false
     }
@@ -266,7 +276,9 @@ impl Ledger {
     /// Whether the version, or one with a greater number, may have been freed.
     pub(crate) fn may_have_freed(&self, key: KeyId, version: Version) -> bool {
         let history = self.histories.get(key);
-        history.is_some_and(|it| it.freed > 0 && it.rank_of(Ordinal::from_version(version)) == 0)
+        history.is_some_and(|history| {
+            history.freed > 0 && history.ordinal_rank(Ordinal::from_version(version)) == 0
+        })
     }
 
     /// The number of commits that have been freed.
@@ -281,7 +293,7 @@ impl Ledger {
 
     /// The written keys in ascending order, each with its commits in the order of versions.
     pub(super) fn commits(&self) -> impl Iterator<Item = (KeyId, &[Commit])> {
-        let histories = self.histories.ascending();
+        let histories = self.histories.iter_sorted();
         histories.map(|(key, history)| (key, history.log.commits()))
     }
 }
@@ -308,12 +320,12 @@ impl KeyHistory {
         if self.ordinals.is_empty() {
             version.number().saturating_sub(self.freed) as usize
         } else {
-            self.rank_of(order.ordinal(key, version))
+            self.ordinal_rank(order.ordinal(key, version))
         }
     }
 
     /// The number of versions up to and including an ordinal.
-    fn rank_of(&self, ordinal: Ordinal) -> usize {
+    fn ordinal_rank(&self, ordinal: Ordinal) -> usize {
         if self.ordinals.is_empty() {
             ordinal.number.saturating_sub(self.freed) as usize
         } else {
@@ -334,15 +346,15 @@ impl KeyHistory {
     }
 
     /// Whether a freed version may have this time stamp, or a later one.
-    fn may_have_freed(&self, stamp: u32) -> bool {
+    fn may_have_freed(&self, timestamp: u32) -> bool {
         self.freed > 0
             && self
                 .ordinals
                 .first()
-                .is_some_and(|first| stamp <= first.anchor)
+                .is_some_and(|first| timestamp <= first.anchor)
     }
 
-    fn has(&self, ordinal: Ordinal) -> bool {
+    fn contains(&self, ordinal: Ordinal) -> bool {
         self.ordinals.binary_search(&ordinal).is_ok()
     }
 
@@ -381,7 +393,7 @@ mod tests {
     /// Concurrent writes with timestamps 10, 30 and then 20 commit at 5, 6 and 7. A read of 10
     /// misses one version at 6 and two at 7, the first at 6.
     #[test]
-    fn a_timestamp_may_lie_between_existing_versions() {
+    fn inserts_timestamp_between_existing_versions() {
         let mut ledger = Ledger::default();
         let first = ledger.issue_stamped(KEY, 10, false, at(0));
         let last = ledger.issue_stamped(KEY, 30, false, at(0));
@@ -394,9 +406,9 @@ mod tests {
         assert_eq!(ledger.check(KEY, first, at(6), at(6)).behind, 1);
 
         ledger.commit(KEY, between, at(7));
-        let verdict = ledger.check(KEY, first, at(7), at(7));
-        assert_eq!(verdict.behind, 2);
-        assert_eq!(verdict.first_missed, at(6));
+        let read_check = ledger.check(KEY, first, at(7), at(7));
+        assert_eq!(read_check.behind, 2);
+        assert_eq!(read_check.first_missed, at(6));
         assert_eq!(ledger.check(KEY, between, at(7), at(7)).behind, 1);
         assert_eq!(ledger.check(KEY, last, at(7), at(7)).behind, 0);
 
@@ -407,16 +419,17 @@ mod tests {
     /// Version 30 commits at 5. Writes that begin at 6 and 8 get the timestamps 20 and 10, and
     /// commit at 7 and 9. In real time the order is 30, 20, 10, and then comes 40.
     #[test]
-    fn a_discarded_write_is_newer_than_what_had_committed_before_it() {
+    fn discarded_write_orders_after_earlier_commits() {
         let mut ledger = Ledger::default();
-        let mut write = |stamp, begun| {
-            let version = ledger.issue_stamped(KEY, stamp, false, at(begun));
-            ledger.commit(KEY, version, at(begun + 1));
+        let mut write = |timestamp, started_at| {
+            let version = ledger.issue_stamped(KEY, timestamp, false, at(started_at));
+            ledger.commit(KEY, version, at(started_at + 1));
             version
         };
         let versions = [write(30, 4), write(20, 6), write(10, 8), write(40, 10)];
 
-        let behind = |time| versions.map(|one| ledger.check(KEY, one, at(time), at(20)).behind);
+        let behind =
+            |time| versions.map(|version| ledger.check(KEY, version, at(time), at(20)).behind);
         assert_eq!(behind(9), [2, 1, 0, 0]);
         assert_eq!(behind(11), [3, 2, 1, 0]);
 
@@ -430,8 +443,8 @@ mod tests {
     /// each read has the verdict of a ledger that keeps everything, or else the ledger notices. It
     /// never complains about version 4 and later ones from 30 on, when the first of them committed.
     #[test]
-    fn garbage_collection_changes_no_verdict_unnoticed() {
-        let ledger = |is_stamped: bool| {
+    fn gc_never_silently_changes_read_checks() {
+        let build_ledger = |is_stamped: bool| {
             let mut ledger = Ledger::default();
             for number in 1..=6 {
                 if is_stamped {
@@ -448,18 +461,19 @@ mod tests {
 
         for is_stamped in [false, true] {
             for (number, time) in (0..=6).flat_map(|n| (0..14).map(move |t| (n, at(5 * t)))) {
-                let mut garbage_collection = ledger(is_stamped);
+                let mut gc_ledger = build_ledger(is_stamped);
                 let mut freed = Vec::new();
-                garbage_collection
-                    .free_before(KEY, Version::present(4), |it| freed.push(it.number));
+                gc_ledger.free_before(KEY, Version::present(4), |version| {
+                    freed.push(version.number)
+                });
                 assert_eq!(freed, [1, 2, 3]);
 
                 let version = Version::present(number);
-                let needs_freed = garbage_collection.needs_freed(KEY, version, time);
+                let needs_freed = gc_ledger.needs_freed(KEY, version, time);
                 assert_eq!(needs_freed, number < 4 || time < at(30));
                 if !needs_freed {
-                    let expected = ledger(is_stamped).check(KEY, version, time, time);
-                    assert_eq!(garbage_collection.check(KEY, version, time, time), expected);
+                    let expected = build_ledger(is_stamped).check(KEY, version, time, time);
+                    assert_eq!(gc_ledger.check(KEY, version, time, time), expected);
                 }
             }
         }
@@ -467,7 +481,7 @@ mod tests {
 
     /// Of four versions, the first and the third fail. If one commits after all, it is too late.
     #[test]
-    fn a_write_that_never_commits_is_freed() {
+    fn frees_uncommitted_writes() {
         let mut ledger = Ledger::default();
         let versions = [(); 4].map(|()| ledger.issue(KEY, false));
         ledger.commit(KEY, versions[1], at(10));
@@ -483,11 +497,11 @@ mod tests {
     }
 
     #[test]
-    fn a_read_of_a_pending_version_is_ahead_and_fresh() {
+    fn pending_version_read_is_ahead_and_fresh() {
         let mut ledger = Ledger::default();
         let pending = ledger.issue(KEY, false);
 
-        let verdict = ledger.check(KEY, pending, at(5), at(5));
-        assert!(verdict.ahead && !verdict.is_stale());
+        let read_check = ledger.check(KEY, pending, at(5), at(5));
+        assert!(read_check.ahead && !read_check.is_stale());
     }
 }

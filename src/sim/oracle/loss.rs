@@ -2,7 +2,7 @@
 
 /// Why a replica drops versions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Loss {
+pub enum LossCause {
     /// A fault has destroyed its disk.
     Disk,
     /// A backup that lacks them has been promoted, and the replica follows the new primary.

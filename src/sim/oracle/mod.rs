@@ -2,7 +2,7 @@
 //!
 //! While a trial runs, a `Ledger` records the commits of a namespace, or a `CausalLedger` if
 //! its replicas merge writes. If all writes are simulated before the reads, the ledger becomes a
-//! `CommitHistory`. Each of them gives a read its [`Verdict`], and `cause` explains a stale
+//! `CommitHistory`. Each of them gives a read its [`ReadCheck`], and `cause` explains a stale
 //! one.
 
 mod causal;
@@ -12,9 +12,9 @@ mod commits;
 mod guarantees;
 mod ledger;
 mod loss;
+mod read_check;
 mod sessions;
 mod updates;
-mod verdict;
 mod write_order;
 
 pub(crate) use causal::CausalLedger;
@@ -23,10 +23,10 @@ pub use cause::{Cause, ResponseSource};
 pub(crate) use commit_history::{CommitHistory, CommitReader};
 pub use guarantees::{Guarantee, ViolatedGuarantees};
 pub(crate) use ledger::{FreedVersion, Ledger};
-pub use loss::Loss;
+pub use loss::LossCause;
+pub use read_check::ReadCheck;
 pub use sessions::{ClientId, SessionOp, Violations, find_violations, find_violations_within};
 pub use updates::KeptUpdates;
 pub(crate) use updates::{UpdateConflict, Updates};
-pub use verdict::Verdict;
 pub use write_order::Ordinal;
 pub(crate) use write_order::WriteOrder;

@@ -26,7 +26,7 @@ use std::ops::Range;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{KeyId, LocationIx, PopulationIx, Time};
+use edgelag_base::{ClientGroupIx, KeyId, LocationIx, Time};
 
 use super::guarantees::{Guarantee, ViolatedGuarantees};
 
@@ -35,7 +35,7 @@ use super::guarantees::{Guarantee, ViolatedGuarantees};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub struct ClientId {
     /// The population to which the client belongs.
-    pub population: PopulationIx,
+    pub client_group: ClientGroupIx,
     /// The location where it lives, even while it travels.
     pub home: LocationIx,
     /// Its number within that population and location.
@@ -48,16 +48,16 @@ pub struct SessionOp {
     /// The operations of one client form its session.
     pub client: ClientId,
     /// Whether it is a write.
-    pub writes: bool,
+    pub is_write: bool,
     /// The key within the namespace.
     pub key: KeyId,
     /// Rank of the version that it returned or wrote, in the key's order of writes; 0 is the
     /// initial value.
     pub rank: u32,
     /// When the client sent the request.
-    pub begun: Time,
+    pub started_at: Time,
     /// When the client received the response.
-    pub ended: Time,
+    pub ended_at: Time,
 }
 
 /// The result of a search that may have stopped early.
@@ -104,8 +104,8 @@ pub fn find_violations_within(history: &[SessionOp], max_comparisons: usize) -> 
 /// A [`SessionOp`] in the form that the checks need.
 #[derive(Clone, Copy, Debug)]
 struct CompactOp {
-    begun: Time,
-    ended: Time,
+    started_at: Time,
+    ended_at: Time,
     /// Its index in the history.
     index: u32,
     /// Keys are numbered without gaps, so that they can index a list.
@@ -125,17 +125,17 @@ fn to_compact_ops(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
     for (index, operation) in (0..).zip(history) {
         let next_number = key_numbers.len() as u32;
         operations.push(CompactOp {
-            begun: operation.begun,
-            ended: operation.ended,
+            started_at: operation.started_at,
+            ended_at: operation.ended_at,
             index,
             key: *key_numbers.entry(operation.key).or_insert(next_number),
             rank: operation.rank,
-            is_write: operation.writes,
+            is_write: operation.is_write,
             is_behind: false,
         });
     }
 
-    operations.sort_by_key(|operation| (operation.begun, operation.ended));
+    operations.sort_by_key(|operation| (operation.started_at, operation.ended_at));
     (operations, key_numbers.len())
 }
 
@@ -144,7 +144,7 @@ fn to_compact_ops(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
 fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) {
     let mut highest_ranks = vec![0; keys.len()];
 
-    for simultaneous in operations.chunk_by_mut(|a, b| a.begun == b.begun) {
+    for simultaneous in operations.chunk_by_mut(|a, b| a.started_at == b.started_at) {
         for operation in simultaneous.iter() {
             let highest = &mut highest_ranks[operation.key as usize];
             *highest = operation.rank.max(*highest);
@@ -164,12 +164,12 @@ fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) 
 /// guarantee or cause a violation.
 fn group_by_session(history: &[SessionOp], operations: Vec<CompactOp>) -> Vec<Vec<CompactOp>> {
     let mut sessions: Vec<Vec<CompactOp>> = Vec::new();
-    let mut session_of_client = FxHashMap::default();
+    let mut session_by_client = FxHashMap::default();
     for operation in operations {
         let client = history[operation.index as usize].client;
-        let session = *session_of_client.entry(client).or_insert(sessions.len());
+        let session = *session_by_client.entry(client).or_insert(sessions.len());
         match sessions.get_mut(session) {
-            Some(earlier) => earlier.push(operation),
+            Some(session_ops) => session_ops.push(operation),
             None => sessions.push(vec![operation]),
         }
     }
@@ -206,7 +206,7 @@ struct KeyRecord {
 /// raise their session's highest read or written rank of a key are recorded.
 #[derive(Clone, Copy, Debug)]
 struct Dependency {
-    ended: Time,
+    ended_at: Time,
     session: u32,
     /// The position of the session's first operation that began after `ended`.
     first_dependent: u32,
@@ -220,10 +220,10 @@ impl Dependency {
     /// Checks a read whose client has seen a write that depends on this.
     fn check(&self, read: &CompactOp, violated: &mut ViolatedGuarantees) {
         if read.rank < self.highest_read {
-            violated.add(Guarantee::WritesFollowReads);
+            violated.insert(Guarantee::WritesFollowReads);
         }
         if read.rank < self.highest_written {
-            violated.add(Guarantee::MonotonicWrites);
+            violated.insert(Guarantee::MonotonicWrites);
         }
     }
 }
@@ -231,7 +231,7 @@ impl Dependency {
 /// An entry of [`KeyRecord::by_end`].
 #[derive(Clone, Copy, Debug)]
 struct DependencyByEnd {
-    ended: Time,
+    ended_at: Time,
     /// The position in [`KeyRecord::dependencies`].
     index: u32,
 }
@@ -247,23 +247,23 @@ struct NewHigh {
 impl KeyRecord {
     /// Records a completed operation of the session being checked. It precedes the operations from
     /// the position `first_dependent` on.
-    fn record(&mut self, completed: &CompactOp, session: u32, first_dependent: u32) {
-        let highest = if completed.is_write {
+    fn record(&mut self, completed_op: &CompactOp, session: u32, first_dependent: u32) {
+        let highest = if completed_op.is_write {
             &mut self.highest_written
         } else {
             &mut self.highest_read
         };
-        if completed.rank <= *highest {
+        if completed_op.rank <= *highest {
             return;
         }
 
-        *highest = completed.rank;
+        *highest = completed_op.rank;
 
         let position = self.dependencies.len() as u32;
         let positions = self.by_session.entry(session).or_insert(position..position);
         positions.end += 1;
         self.dependencies.push(Dependency {
-            ended: completed.ended,
+            ended_at: completed_op.ended_at,
             session,
             first_dependent,
             highest_read: self.highest_read,
@@ -272,9 +272,9 @@ impl KeyRecord {
     }
 
     /// Compares an operation with what its own session has read and written before.
-    fn check_own_history(&self, operation: &CompactOp, violated: &mut ViolatedGuarantees) {
+    fn check_session_history(&self, operation: &CompactOp, violated: &mut ViolatedGuarantees) {
         if operation.rank < self.highest_read {
-            violated.add(if operation.is_write {
+            violated.insert(if operation.is_write {
                 Guarantee::WritesFollowReads
             } else {
                 Guarantee::MonotonicReads
@@ -282,7 +282,7 @@ impl KeyRecord {
         }
 
         if operation.rank < self.highest_written {
-            violated.add(if operation.is_write {
+            violated.insert(if operation.is_write {
                 Guarantee::MonotonicWrites
             } else {
                 Guarantee::ReadYourWrites
@@ -294,11 +294,11 @@ impl KeyRecord {
         self.by_end = (0..)
             .zip(&self.dependencies)
             .map(|(index, dependency)| DependencyByEnd {
-                ended: dependency.ended,
+                ended_at: dependency.ended_at,
                 index,
             })
             .collect();
-        self.by_end.sort_unstable_by_key(|entry| entry.ended);
+        self.by_end.sort_unstable_by_key(|entry| entry.ended_at);
 
         let mut highest = 0;
         for (position, entry) in (0..).zip(&self.by_end) {
@@ -317,28 +317,32 @@ impl KeyRecord {
     fn check_dependencies(
         &self,
         read: &CompactOp,
-        seen: &SeenWrites,
+        seen_writes: &SeenWrites,
         violated: &mut ViolatedGuarantees,
     ) -> usize {
-        let reached = self.new_highs.partition_point(|it| it.rank <= read.rank);
-        let Some(first_higher) = self.new_highs.get(reached) else {
+        let first_higher_index = self
+            .new_highs
+            .partition_point(|high| high.rank <= read.rank);
+        let Some(first_higher) = self.new_highs.get(first_higher_index) else {
             return 0;
         };
-        let missed = &self.by_end[first_higher.position as usize..];
+        let candidates = &self.by_end[first_higher.position as usize..];
 
         // Each of these lists leads to all violations, so the search ends with the shorter one.
-        let completed = missed.iter().take_while(|entry| entry.ended <= read.begun);
-        let writes = seen.begun_since(missed[0].ended);
+        let completed_entries = candidates
+            .iter()
+            .take_while(|entry| entry.ended_at <= read.started_at);
+        let writes = seen_writes.started_since(candidates[0].ended_at);
 
         let mut comparisons = 0;
-        for (entry, write) in completed.zip(writes) {
+        for (entry, write) in completed_entries.zip(writes) {
             comparisons += 1;
 
             let dependency = &self.dependencies[entry.index as usize];
-            if seen.has_write_after(dependency) {
+            if seen_writes.has_write_after(dependency) {
                 dependency.check(read, violated);
             }
-            if let Some(dependency) = self.last_dependency_of(write, read.begun) {
+            if let Some(dependency) = self.latest_dependency(write, read.started_at) {
                 dependency.check(read, violated);
             }
 
@@ -352,14 +356,15 @@ impl KeyRecord {
     }
 
     /// The last dependency of a write on this key that had completed at `now`.
-    fn last_dependency_of(&self, write: WritePosition, now: Time) -> Option<&Dependency> {
+    fn latest_dependency(&self, write: WritePosition, now: Time) -> Option<&Dependency> {
         let positions = self.by_session.get(&write.session)?;
-        let of_session = &self.dependencies[positions.start as usize..positions.end as usize];
+        let session_dependencies =
+            &self.dependencies[positions.start as usize..positions.end as usize];
 
-        let count = of_session.partition_point(|dependency| {
-            dependency.first_dependent <= write.position && dependency.ended <= now
+        let count = session_dependencies.partition_point(|dependency| {
+            dependency.first_dependent <= write.position && dependency.ended_at <= now
         });
-        of_session[..count].last()
+        session_dependencies[..count].last()
     }
 }
 
@@ -373,15 +378,15 @@ fn check_within_session(
 ) {
     let mut in_flight = InFlight::default();
     for (position, operation) in operations.iter().enumerate() {
-        while let Some(earlier) = in_flight.pop_completed(operation.begun) {
-            let completed = &operations[earlier];
-            keys[completed.key as usize].record(completed, session, position as u32);
+        while let Some(completed_position) = in_flight.pop_completed(operation.started_at) {
+            let completed_op = &operations[completed_position];
+            keys[completed_op.key as usize].record(completed_op, session, position as u32);
         }
 
         let key = &keys[operation.key as usize];
         if key.has_operation_behind {
-            key.check_own_history(operation, &mut violated[operation.index as usize]);
-            in_flight.push(position, operation.ended);
+            key.check_session_history(operation, &mut violated[operation.index as usize]);
+            in_flight.push(position, operation.ended_at);
         }
     }
 
@@ -401,31 +406,31 @@ fn check_across_sessions(
     result: &mut Violations,
 ) {
     let writes = writes_by_key_and_rank(sessions);
-    let mut seen = SeenWrites::new(sessions.len());
+    let mut seen_writes = SeenWrites::new(sessions.len());
     let mut in_flight = InFlight::default();
     let mut comparisons = 0;
 
     for (session, operations) in (0..).zip(sessions) {
-        seen.clear();
+        seen_writes.clear();
         in_flight.clear();
 
         let reads = operations.iter().enumerate().filter(|(_, op)| !op.is_write);
         for (position, read) in reads {
-            while let Some(earlier) = in_flight.pop_completed(read.begun) {
-                let completed = &operations[earlier];
-                if let Some(&write) = writes.get(&(completed.key, completed.rank))
+            while let Some(completed_position) = in_flight.pop_completed(read.started_at) {
+                let completed_read = &operations[completed_position];
+                if let Some(&write) = writes.get(&(completed_read.key, completed_read.rank))
                     && write.session != session
                 {
-                    seen.add(write);
+                    seen_writes.add(write);
                 }
             }
-            in_flight.push(position, read.ended);
+            in_flight.push(position, read.ended_at);
 
             if !read.is_behind {
                 continue;
             }
             let violated = &mut result.violated[read.index as usize];
-            comparisons += keys[read.key as usize].check_dependencies(read, &seen, violated);
+            comparisons += keys[read.key as usize].check_dependencies(read, &seen_writes, violated);
             if comparisons > max_comparisons {
                 result.is_complete = false;
                 return;
@@ -437,7 +442,7 @@ fn check_across_sessions(
 /// Where a write stands in the sessions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct WritePosition {
-    begun: Time,
+    started_at: Time,
     session: u32,
     position: u32,
 }
@@ -450,7 +455,7 @@ fn writes_by_key_and_rank(sessions: &[Vec<CompactOp>]) -> FxHashMap<(u32, u32), 
                 writes.insert(
                     (operation.key, operation.rank),
                     WritePosition {
-                        begun: operation.begun,
+                        started_at: operation.started_at,
                         session,
                         position,
                     },
@@ -469,14 +474,14 @@ struct InFlight {
 }
 
 impl InFlight {
-    fn push(&mut self, position: usize, ended: Time) {
-        self.by_end.push(Reverse((ended, position)));
+    fn push(&mut self, position: usize, ended_at: Time) {
+        self.by_end.push(Reverse((ended_at, position)));
     }
 
     /// Removes the next operation that has completed at `now`, and returns its position.
     fn pop_completed(&mut self, now: Time) -> Option<usize> {
-        let &Reverse((ended, position)) = self.by_end.peek()?;
-        if ended > now {
+        let &Reverse((ended_at, position)) = self.by_end.peek()?;
+        if ended_at > now {
             return None;
         }
 
@@ -510,19 +515,19 @@ impl SeenWrites {
             return;
         }
 
-        if let Some(earlier) = last.replace(write) {
-            self.by_start.remove(&earlier);
+        if let Some(previous) = last.replace(write) {
+            self.by_start.remove(&previous);
         }
         self.by_start.insert(write);
     }
 
     /// The writes that began at or after a time, the latest first.
-    fn begun_since(&self, time: Time) -> impl Iterator<Item = WritePosition> {
+    fn started_since(&self, time: Time) -> impl Iterator<Item = WritePosition> {
         self.by_start
             .iter()
             .rev()
             .copied()
-            .take_while(move |write| write.begun >= time)
+            .take_while(move |write| write.started_at >= time)
     }
 
     /// Whether the client has seen a write that came after the dependency in its session.

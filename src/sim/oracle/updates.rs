@@ -12,7 +12,7 @@ pub(crate) struct Updates {
     /// For each key, its writes in the order of their versions.
     writes_by_key: FxHashMap<KeyId, Vec<IssuedWrite>>,
     /// The number of committed updates that have been freed.
-    freed: u64,
+    freed_count: u64,
     has_freed_too_early: bool,
 }
 
@@ -31,7 +31,7 @@ pub(crate) struct UpdateConflict {
 /// An update that another one has overwritten without having read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LostUpdate {
-    pub(crate) committed: Time,
+    pub(crate) committed_at: Time,
     /// Location of its client.
     pub(crate) location: LocationIx,
     /// How many updates it stands for.
@@ -94,7 +94,7 @@ impl Updates {
         let Some(writes) = self.writes_by_key.get_mut(&key) else {
             return conflict;
         };
-        let Some(index) = index_of_version(writes, version) else {
+        let Some(index) = find_version(writes, version) else {
             self.has_freed_too_early |= may_have_freed(writes, version);
             return conflict;
         };
@@ -146,11 +146,11 @@ impl Updates {
             return;
         };
         let may_commit = |write: &&IssuedWrite| !write.has_committed() && write.version >= oldest;
-        let needed = writes
+        let needed_versions = writes
             .iter()
             .filter(may_commit)
             .map(IssuedWrite::oldest_needed);
-        let oldest = needed.fold(oldest, Version::min);
+        let oldest = needed_versions.fold(oldest, Version::min);
 
         // The first write that remains has committed, so that the newest value does.
         let up_to_oldest = &writes[..writes.partition_point(|write| write.version <= oldest)];
@@ -163,8 +163,8 @@ impl Updates {
         let is_final = |write: &IssuedWrite| write.has_committed() || write.version < first_kept;
         let mut chains = Vec::new();
         for index in count..writes.len() {
-            if let Some(base) = base_of(writes, index).filter(|&base| base < count) {
-                if !chain(writes, base).all(is_final) {
+            if let Some(base) = base_index(writes, index).filter(|&base| base < count) {
+                if !ancestor_chain(writes, base).all(is_final) {
                     return;
                 }
                 chains.push((index, included_updates(writes, base)));
@@ -174,8 +174,8 @@ impl Updates {
             writes[index].freed_ancestors = included;
         }
 
-        let freed = writes.drain(..count);
-        self.freed += freed.map(|write| write.as_updates()).sum::<u64>();
+        let freed_writes = writes.drain(..count);
+        self.freed_count += freed_writes.map(|write| write.update_weight()).sum::<u64>();
         writes[0].follows_freed = true;
     }
 
@@ -188,10 +188,10 @@ impl Updates {
     pub(crate) fn count_kept_updates(&self) -> KeptUpdates {
         let mut kept = KeptUpdates {
             included: 0,
-            committed: self.freed,
+            committed: self.freed_count,
         };
         for writes in self.writes_by_key.values() {
-            kept.committed += writes.iter().map(IssuedWrite::as_updates).sum::<u64>();
+            kept.committed += writes.iter().map(IssuedWrite::update_weight).sum::<u64>();
 
             if let Some(newest) = writes.iter().rposition(IssuedWrite::has_committed) {
                 kept.included += included_updates(writes, newest);
@@ -208,20 +208,21 @@ fn may_have_freed(writes: &[IssuedWrite], version: Version) -> bool {
 }
 
 /// The write at `index`, its base, the base of that, and so on.
-fn chain(writes: &[IssuedWrite], index: usize) -> impl Iterator<Item = &IssuedWrite> {
-    std::iter::successors(Some(index), |&index| base_of(writes, index)).map(|index| &writes[index])
+fn ancestor_chain(writes: &[IssuedWrite], index: usize) -> impl Iterator<Item = &IssuedWrite> {
+    std::iter::successors(Some(index), |&index| base_index(writes, index))
+        .map(|index| &writes[index])
 }
 
 /// The number of committed updates that the value of the write at `index` includes.
 fn included_updates(writes: &[IssuedWrite], index: usize) -> u64 {
-    chain(writes, index)
-        .map(|write| write.as_updates() + write.freed_ancestors)
+    ancestor_chain(writes, index)
+        .map(|write| write.update_weight() + write.freed_ancestors)
         .sum()
 }
 
 /// The index of the write that the one at `index` has read.
-fn base_of(writes: &[IssuedWrite], index: usize) -> Option<usize> {
-    index_of_version(writes, writes[index].base?)
+fn base_index(writes: &[IssuedWrite], index: usize) -> Option<usize> {
+    find_version(writes, writes[index].base?)
 }
 
 /// A plain write or an update.
@@ -267,7 +268,7 @@ impl IssuedWrite {
     }
 
     /// How many committed updates it stands for.
-    fn as_updates(&self) -> u64 {
+    fn update_weight(&self) -> u64 {
         if self.base.is_some() { self.weight } else { 0 }
     }
 
@@ -275,11 +276,11 @@ impl IssuedWrite {
     /// updates count as lost, and each only once.
     fn record_loss(&mut self, conflict: &mut UpdateConflict) {
         if self.base.is_some()
-            && let WriteState::Measured(committed) = self.state
+            && let WriteState::Measured(committed_at) = self.state
         {
             self.state = WriteState::Lost;
             conflict.lost.push(LostUpdate {
-                committed,
+                committed_at,
                 location: self.location,
                 weight: self.weight,
             });
@@ -288,7 +289,7 @@ impl IssuedWrite {
 }
 
 /// The index of the write with this version; `None` for the initial value.
-fn index_of_version(writes: &[IssuedWrite], version: Version) -> Option<usize> {
+fn find_version(writes: &[IssuedWrite], version: Version) -> Option<usize> {
     writes
         .binary_search_by_key(&version, |write| write.version)
         .ok()
@@ -311,7 +312,7 @@ mod tests {
     /// Version 2 commits before version 1 without having read it. Version 1 is lost when it
     /// commits.
     #[test]
-    fn an_update_that_commits_below_a_later_version_is_lost() {
+    fn update_committing_after_newer_version_is_lost() {
         let mut updates = Updates::default();
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(0)));
@@ -328,7 +329,7 @@ mod tests {
                 is_update: true,
                 has_outdated_base: true,
                 lost: vec![LostUpdate {
-                    committed: Time::ZERO,
+                    committed_at: Time::ZERO,
                     location: at(1),
                     weight: 1
                 }]
@@ -338,7 +339,7 @@ mod tests {
 
     /// Version 2 builds on version 1, but commits first. Neither update is lost.
     #[test]
-    fn out_of_order_commits_of_dependent_updates_lose_nothing() {
+    fn chained_updates_survive_out_of_order_commits() {
         let mut updates = Updates::default();
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(1)));
@@ -358,7 +359,7 @@ mod tests {
 
     /// A slow clock gives an update the version 1 after version 2 has committed.
     #[test]
-    fn an_update_with_an_older_timestamp_than_a_committed_version_has_an_outdated_base() {
+    fn superseded_update_has_outdated_base() {
         let mut updates = Updates::default();
         updates.issue(KEY, version(2), at(2), None);
         updates.commit(KEY, version(2), Some(Time::ZERO), 1);
@@ -375,7 +376,7 @@ mod tests {
     /// A plain put cannot lose an update by itself. An update that overwrites it without having
     /// read it has an outdated base.
     #[test]
-    fn plain_writes_are_not_updates() {
+    fn blind_writes_are_not_updates() {
         let mut updates = Updates::default();
         updates.issue(KEY, version(1), at(1), None);
 
@@ -413,7 +414,7 @@ mod tests {
 
     /// As above, and version 2 is freed with version 1. Its late commit would change the count.
     #[test]
-    fn an_update_that_never_commits_is_freed() {
+    fn abandoned_update_is_freed() {
         let mut updates = Updates::default();
         for number in 1..=3 {
             updates.issue(KEY, version(number), at(1), Some(version(number - 1)));
@@ -433,7 +434,7 @@ mod tests {
     /// Version 1 commits during the warm-up and is overwritten later, so it is not counted as a
     /// measured lost update.
     #[test]
-    fn lost_updates_of_the_warm_up_are_not_measured() {
+    fn warm_up_losses_are_not_reported() {
         let mut updates = Updates::default();
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(0)));

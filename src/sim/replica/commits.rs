@@ -1,13 +1,13 @@
 //! Commits of writes. From its commit on, a read that misses a write is stale.
 
 use edgelag_base::{KeyId, Time, Version};
-use edgelag_model::replication::Exchange;
+use edgelag_model::replication::ReplicaOp;
 
 use super::ReplicaHandler;
-use super::running::RunningExchange;
+use super::running::RunningReplicaOp;
 use crate::effect::{Commit, Effect};
 use crate::group::ReplicaGroup;
-use crate::hold::ExchangeId;
+use crate::hold::ReplicaOpId;
 use crate::meter::Meter;
 use crate::oracle::UpdateConflict;
 use crate::requests::CommittedWrite;
@@ -15,28 +15,21 @@ use crate::trace::StepKind;
 
 impl ReplicaHandler<'_, '_> {
     /// Commits a write now.
-    pub(super) fn commit(&mut self, id: ExchangeId) {
+    pub(super) fn commit(&mut self, id: ReplicaOpId) {
         let now = self.context.now();
-        let running = &self.exchanges[id];
-        let subject = running.subject();
+        let running = &self.replica_ops[id];
+        let tag = running.message_tag();
         let from = running.from;
-        let version = running.exchange.version;
+        let version = running.replica_op.version;
         let write = CommittedWrite {
             at: now,
-            key: subject.key,
-            coordinator: running.exchange.coordinator,
-            rng_stream: subject.rng_stream,
+            key: tag.key,
+            coordinator: running.replica_op.coordinator,
+            rng_stream: tag.rng_stream,
         };
 
-        let is_measured = self
-            .context
-            .trial
-            .case
-            .measures_commit(subject.namespace, now);
-        let weight = self
-            .context
-            .trial
-            .weight(subject.namespace, subject.key, now);
+        let is_measured = self.context.trial.case.measures_commit(tag.namespace, now);
+        let weight = self.context.trial.weight(tag.namespace, tag.key, now);
         let conflict = self.group.record_commit(running, now, is_measured, weight);
         if is_measured {
             self.group.count_commit(self.meter, running, now, weight);
@@ -46,22 +39,22 @@ impl ReplicaHandler<'_, '_> {
         if let Some(conflict) = &conflict
             && (is_measured || !conflict.lost.is_empty())
         {
-            self.meter.tally.count_update_conflict(
+            self.meter.counters.count_update_conflict(
                 from,
                 conflict,
                 now,
                 u64::from(is_measured) * weight,
             );
         }
-        self.group.free_old_versions(subject.key, now);
+        self.group.free_old_versions(tag.key, now);
 
         self.context
-            .note(self.group.index, subject.key, || StepKind::Committed {
+            .record_step(self.group.index, tag.key, || StepKind::Committed {
                 version,
             });
 
         self.effects.emit(Effect::Committed(Commit {
-            namespace: subject.namespace,
+            namespace: tag.namespace,
             write,
             version,
             from,
@@ -84,9 +77,9 @@ impl ReplicaGroup<'_> {
         ledger.issue_at(key, source.commits.ordinal(key, version));
         ledger.commit(key, version, now);
 
-        let expires = source.expiry(key, version);
-        if expires != Time::NEVER {
-            self.replicas.set_expiry(key, version, expires);
+        let expires_at = source.expiry(key, version);
+        if expires_at != Time::NEVER {
+            self.replicas.set_expiry(key, version, expires_at);
         }
     }
 
@@ -94,15 +87,15 @@ impl ReplicaGroup<'_> {
     /// conflicts with updates; `None` if the namespace keeps no account of them.
     fn record_commit(
         &mut self,
-        write: &RunningExchange,
+        write: &RunningReplicaOp,
         now: Time,
         is_measured: bool,
         weight: u64,
     ) -> Option<UpdateConflict> {
-        let Exchange { key, version, .. } = write.exchange;
+        let ReplicaOp { key, version, .. } = write.replica_op;
 
         if self.replicas.merges() {
-            let coordinator = write.exchange.coordinator;
+            let coordinator = write.replica_op.coordinator;
             return Some(self.commit_merged(key, version, coordinator, write.base(), now));
         }
 
@@ -118,12 +111,20 @@ impl ReplicaGroup<'_> {
     }
 
     /// Counts a measured commit.
-    fn count_commit(&mut self, meter: &mut Meter, write: &RunningExchange, now: Time, weight: u64) {
-        meter.tally.record(now, |tally| tally.commits += weight);
-        let Exchange { key, version, .. } = write.exchange;
+    fn count_commit(
+        &mut self,
+        meter: &mut Meter,
+        write: &RunningReplicaOp,
+        now: Time,
+        weight: u64,
+    ) {
+        meter
+            .counters
+            .record(now, |counters| counters.commits += weight);
+        let ReplicaOp { key, version, .. } = write.replica_op;
 
         if self.clocks.is_some() {
-            self.count_superseded(key, version, now, weight, &mut meter.tally);
+            self.count_superseded(key, version, now, weight, &mut meter.counters);
         }
 
         // A change has no client, whose operation would be billed.

@@ -5,9 +5,9 @@
 //! message would use, so both executions find the same times.
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, Time};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::network::Leg;
-use edgelag_model::replication::{ExchangeKind, ReadPath};
+use edgelag_model::replication::{ReadPath, ReplicaOpKind};
 
 use super::ReplicaHandler;
 use crate::effect::{Effect, Effects, ReplicaRead};
@@ -17,14 +17,14 @@ use crate::id_slab::IdSlab;
 use crate::priority;
 use crate::requests::Request;
 use crate::trial::Trial;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// What a read at the replicas returns, and when.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReadOutcome {
-    pub(crate) snapshot: Snapshot,
+    pub(crate) response: ReadResponse,
     /// When the response reaches the requester.
-    pub(crate) answered: Time,
+    pub(crate) completes_at: Time,
     pub(crate) is_from_leader: bool,
 }
 
@@ -32,7 +32,7 @@ pub(crate) struct ReadOutcome {
 #[derive(Clone, Copy, Debug)]
 struct ReplicaResponse {
     /// When it reaches the coordinator.
-    arrives: Time,
+    arrives_at: Time,
     /// When the replica reads its version.
     read_at: Time,
     replica: ReplicaIx,
@@ -43,7 +43,7 @@ impl ReplicaHandler<'_, '_> {
     pub(super) fn schedule_computed(&mut self, read: &ReplicaRead, rank: u32) {
         let trial = self.context.trial;
         let outcome =
-            self.exchanges
+            self.replica_ops
                 .computed
                 .compute(trial, self.group, read.request, self.context.now());
 
@@ -53,7 +53,7 @@ impl ReplicaHandler<'_, '_> {
             self.meter.count_origin_response(
                 reader,
                 key,
-                outcome.snapshot,
+                outcome.response,
                 outcome.is_from_leader,
                 read.strong,
                 weight,
@@ -61,13 +61,13 @@ impl ReplicaHandler<'_, '_> {
         }
 
         let id = self
-            .exchanges
+            .replica_ops
             .computed
             .pending
-            .insert((read.requester, outcome.snapshot));
-        let rank = priority::rank_of_response(rank);
-        self.context.at_ranked(
-            outcome.answered,
+            .insert((read.requester, outcome.response));
+        let rank = priority::response_rank(rank);
+        self.context.schedule_ranked(
+            outcome.completes_at,
             priority::unless_probe(priority::READ_RESPONSE, read.request.is_probe),
             rank,
             Event::ComputedRead(id),
@@ -78,7 +78,7 @@ impl ReplicaHandler<'_, '_> {
 /// The computed reads whose results are on their way.
 #[derive(Default)]
 pub(crate) struct ComputedReads {
-    pending: IdSlab<ComputedReadId, (Requester, Snapshot)>,
+    pending: IdSlab<ComputedReadId, (Requester, ReadResponse)>,
     /// A reusable buffer.
     responses: Vec<ReplicaResponse>,
 }
@@ -86,8 +86,8 @@ pub(crate) struct ComputedReads {
 impl ComputedReads {
     /// The result of a read reaches its requester.
     pub(crate) fn deliver(&mut self, id: ComputedReadId, effects: &mut Effects) {
-        let (requester, snapshot) = self.pending.remove(id);
-        effects.emit(Effect::FromReplicas(requester, snapshot));
+        let (requester, response) = self.pending.remove(id);
+        effects.emit(Effect::FromReplicas(requester, response));
     }
 
     /// Computes a read that is sent at `begun`, without counting it.
@@ -96,27 +96,27 @@ impl ComputedReads {
         trial: &Trial,
         group: &ReplicaGroup,
         request: Request,
-        begun: Time,
+        started_at: Time,
     ) -> ReadOutcome {
-        let route = group.route(ExchangeKind::Read, request);
+        let route = group.route(ReplicaOpKind::Read, request);
         let coordinator = route.coordinator();
-        let (up, down) = coordinator_delays(trial, request, coordinator);
+        let (request_delay, response_delay) = coordinator_delays(trial, request, coordinator);
 
         let responses = &mut self.responses;
         responses.clear();
-        let needed = route.for_each_asked(|replica| {
-            responses.push(ask_replica(
+        let quorum = route.for_each_queried(|replica| {
+            responses.push(query_replica(
                 trial,
                 request,
                 coordinator,
                 replica,
-                begun + up,
+                started_at + request_delay,
             ));
         });
         // Stable, because responses of the same instant arrive in the order of their requests.
-        responses.sort_by_key(|response| (response.arrives, response.read_at));
+        responses.sort_by_key(|response| (response.arrives_at, response.read_at));
 
-        let (last, earlier) = responses[..usize::from(needed)]
+        let (last, earlier) = responses[..usize::from(quorum)]
             .split_last()
             .expect("a read waits for at least one replica");
 
@@ -130,9 +130,9 @@ impl ComputedReads {
         }
 
         ReadOutcome {
-            snapshot: Snapshot::from_replica(version, read_at),
-            answered: last.arrives + down,
-            is_from_leader: group.leads(coordinator),
+            response: ReadResponse::from_replica(version, read_at),
+            completes_at: last.arrives_at + response_delay,
+            is_from_leader: group.hosts_leader(coordinator),
         }
     }
 }
@@ -151,10 +151,15 @@ fn coordinator_delays(
         return (Duration::ZERO, Duration::ZERO);
     }
 
-    let up_stream = Purpose::CoordinatorUp.of(rng_stream);
+    let up_stream = StreamLabel::CoordinatorUp.stream(rng_stream);
     let down_stream = trial
-        .response_purpose(Purpose::CoordinatorDown, Leg::Response, coordinator, from)
-        .of(rng_stream);
+        .response_label(
+            StreamLabel::CoordinatorDown,
+            Leg::Response,
+            coordinator,
+            from,
+        )
+        .stream(rng_stream);
 
     let up = trial.hop(Leg::Request, from, coordinator, up_stream);
     let down = trial.hop(Leg::Response, coordinator, from, down_stream);
@@ -163,28 +168,30 @@ fn coordinator_delays(
 
 /// The response of a replica that the coordinator asks at `sent`.
 #[inline]
-fn ask_replica(
+fn query_replica(
     trial: &Trial,
     request: Request,
     coordinator: LocationIx,
     replica: ReplicaIx,
-    sent: Time,
+    sent_at: Time,
 ) -> ReplicaResponse {
     let spec = &trial.case.namespaces[request.namespace];
     if spec.policy.read_path() == ReadPath::Local {
         return ReplicaResponse {
-            arrives: sent,
-            read_at: sent,
+            arrives_at: sent_at,
+            read_at: sent_at,
             replica,
         };
     }
 
     let stream = request.rng_stream;
-    let there = trial.delay_to_replica(spec, Leg::ReadRequest, coordinator, replica, stream);
-    let back = trial.delay_from_replica(spec, Leg::ReadResponse, replica, coordinator, stream);
+    let request_delay =
+        trial.delay_to_replica(spec, Leg::ReadRequest, coordinator, replica, stream);
+    let response_delay =
+        trial.delay_from_replica(spec, Leg::ReadResponse, replica, coordinator, stream);
     ReplicaResponse {
-        arrives: sent + there + back,
-        read_at: sent + there,
+        arrives_at: sent_at + request_delay + response_delay,
+        read_at: sent_at + request_delay,
         replica,
     }
 }

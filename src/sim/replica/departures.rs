@@ -3,7 +3,7 @@
 //! before they leave.
 
 use edgelag_base::{Duration, LocationIx, Time};
-use edgelag_model::faults::{Disk, FaultEffect};
+use edgelag_model::faults::{DiskState, FaultEffect};
 use edgelag_model::replication::{Delivery, Message, Participant};
 
 use crate::context::Context;
@@ -14,7 +14,7 @@ use crate::group::transit::OutgoingMessage;
 impl ReplicaGroup<'_> {
     /// The lag of the receiver of a message, if that is a replica and the message enters its log.
     #[inline]
-    pub(super) fn lag_of_message(
+    pub(super) fn replication_lag(
         &mut self,
         context: &Context,
         outgoing: OutgoingMessage,
@@ -27,8 +27,8 @@ impl ReplicaGroup<'_> {
             return Duration::ZERO;
         };
 
-        let source = self.location_of(trip.from, outgoing.coordinator);
-        self.lag_of_log(context, source, follower)
+        let source = self.participant_location(trip.from, outgoing.coordinator);
+        self.receive_lag(context, source, follower)
     }
 
     /// How long a message waits at its sender if the policy lets it wait for `wait`, and its
@@ -40,7 +40,7 @@ impl ReplicaGroup<'_> {
         context: &Context,
         outgoing: OutgoingMessage,
         wait: Duration,
-        held: Duration,
+        hold_time: Duration,
     ) -> Option<Duration> {
         let Some(faults) = &context.faults else {
             return Some(wait);
@@ -48,40 +48,43 @@ impl ReplicaGroup<'_> {
 
         let now = context.now();
         let OutgoingMessage { trip, delivery, .. } = outgoing;
-        let ends = self.endpoints_of(trip, outgoing.coordinator);
-        let sender = ends.from;
+        let endpoints = self.endpoints(trip, outgoing.coordinator);
+        let sender = endpoints.from;
         let channel = Channel::for_message(trip, outgoing.coordinator);
-        let ready = (now + (wait + held)).max(self.channels.busy_until(channel, delivery));
+        let ready_at = (now + (wait + hold_time)).max(self.channels.busy_until(channel, delivery));
 
-        let mut due = ready;
-        if ready > now && self.is_on_disk(outgoing, wait) {
-            due = faults.after_coming_failures(ends, now, ready, self.keeps_connections());
+        let mut due_at = ready_at;
+        if ready_at > now && self.is_durable(outgoing, wait) {
+            due_at =
+                faults.departure_after_failures(endpoints, now, ready_at, self.keeps_connections());
         }
 
-        let outage = context.first_outage(self.index, sender, due);
-        let leaves = match outage {
-            None => Some(due),
-            Some(_) if self.is_on_disk(outgoing, wait) => self.leaves_disk(context, sender, due),
+        let outage = context.first_outage(self.index, sender, due_at);
+        let departs_at = match outage {
+            None => Some(due_at),
+            Some(_) if self.is_durable(outgoing, wait) => {
+                self.durable_departure_time(context, sender, due_at)
+            }
             Some(_) => None,
         };
 
         // Later messages must not overtake this one, even if it is destroyed. Nothing waits for a
         // commit notice.
-        if delivery == Delivery::InOrder && trip.message != Message::Apply && due > now {
-            let until = leaves.or(outage).unwrap_or(due);
+        if delivery == Delivery::InOrder && trip.message != Message::Apply && due_at > now {
+            let until = departs_at.or(outage).unwrap_or(due_at);
             self.channels.hold_until(channel, until);
         }
 
-        let leaves = leaves?;
-        if leaves == ready {
+        let departs_at = departs_at?;
+        if departs_at == ready_at {
             return Some(wait);
         }
-        Some(leaves.since(now + held))
+        Some(departs_at.since(now + hold_time))
     }
 
     /// Whether the sender of a message still has it after a restart. A write that a coordinator
     /// sends only once is in its memory.
-    fn is_on_disk(&self, outgoing: OutgoingMessage, wait: Duration) -> bool {
+    fn is_durable(&self, outgoing: OutgoingMessage, wait: Duration) -> bool {
         let is_write = matches!(
             outgoing.trip.message,
             Message::Store | Message::Relay | Message::Spread | Message::Apply
@@ -92,14 +95,24 @@ impl ReplicaGroup<'_> {
 
     /// When a write that is due at `due` leaves the disk of a location: as soon as its node is up.
     /// `None` if the disk is lost before.
-    pub(crate) fn leaves_disk(&self, context: &Context, at: LocationIx, due: Time) -> Option<Time> {
+    pub(crate) fn durable_departure_time(
+        &self,
+        context: &Context,
+        location: LocationIx,
+        due_at: Time,
+    ) -> Option<Time> {
         let Some(faults) = &context.faults else {
-            return Some(due);
+            return Some(due_at);
         };
-        let disk = |effect: &FaultEffect| effect.takes_down(at, self.index, &self.placement.at);
+        let disk_state =
+            |effect: &FaultEffect| effect.takes_down(location, self.index, &self.placement.at);
 
-        let leaves = faults.after_pauses(due, |effect| disk(effect).is_some());
-        let loss = faults.next_start(context.now(), |effect| disk(effect) == Some(Disk::Lost));
-        loss.is_none_or(|loss| loss > leaves).then_some(leaves)
+        let departs_at = faults.after_pauses(due_at, |effect| disk_state(effect).is_some());
+        let disk_loss = faults.next_start(context.now(), |effect| {
+            disk_state(effect) == Some(DiskState::Lost)
+        });
+        disk_loss
+            .is_none_or(|loss| loss > departs_at)
+            .then_some(departs_at)
     }
 }

@@ -1,33 +1,34 @@
 //! Runs the replication policy of an exchange, and carries out its effects.
 
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::replication::{
-    Applied, Effect as PolicyEffect, Exchange, Message, Policy, PolicyContext, ReplicaAccess,
+    AppliedVersion, Effect as PolicyEffect, Message, Policy, PolicyContext, ReplicaAccess,
+    ReplicaOp,
 };
 
 use super::ReplicaHandler;
 use crate::budget::RepeatingTimer;
 use crate::effect::Effect;
 use crate::event::Event;
-use crate::hold::ExchangeId;
-use crate::replica::waiting::Awaited;
+use crate::hold::ReplicaOpId;
+use crate::replica::waiting::WaitCondition;
 use crate::trace::StepKind;
-use crate::trial::streams::Purpose;
-use crate::trial::{MemberMessage, Part};
+use crate::trial::streams::StreamLabel;
+use crate::trial::{MemberMessage, OpScope};
 
 impl ReplicaHandler<'_, '_> {
     /// Calls `step` with the policy of an exchange, then carries out the effects.
     pub(super) fn run_policy(
         &mut self,
-        id: ExchangeId,
-        step: impl FnOnce(&Policy, &mut Exchange, &mut PolicyContext),
+        id: ReplicaOpId,
+        step: impl FnOnce(&Policy, &mut ReplicaOp, &mut PolicyContext),
     ) {
         let now = self.context.now();
-        let mut effects = std::mem::take(&mut self.exchanges.policy_effects);
-        let running = &mut self.exchanges[id];
+        let mut effects = std::mem::take(&mut self.replica_ops.policy_effects);
+        let running = &mut self.replica_ops[id];
 
         // The current step has one of the holds.
-        let pending = running.holds.count() - 1;
+        let other_holds = running.holds.count() - 1;
         let replicas = if running.is_probe {
             ReplicaAccess::ReadOnly(&self.group.replicas, &mut self.group.probe_joins)
         } else {
@@ -39,23 +40,27 @@ impl ReplicaHandler<'_, '_> {
             now,
             // The count of pulls wraps if their period is tiny compared with the delay of a
             // message.
-            no_other_delivery: pending as u16 == running.exchange.pulls,
+            no_other_delivery: other_holds as u16 == running.replica_op.pulls,
             contacts: &mut self.group.contacts,
             read_latencies: &self.group.read_latencies,
             rng_stream: self.group.stream,
             effects: &mut effects,
         };
-        step(&self.group.spec.policy, &mut running.exchange, &mut context);
+        step(
+            &self.group.spec.policy,
+            &mut running.replica_op,
+            &mut context,
+        );
 
         for effect in &effects {
-            self.carry_out(id, effect);
+            self.execute_effect(id, effect);
         }
         effects.clear();
-        self.exchanges.policy_effects = effects;
+        self.replica_ops.policy_effects = effects;
     }
 
     #[inline]
-    fn carry_out(&mut self, id: ExchangeId, effect: &PolicyEffect) {
+    fn execute_effect(&mut self, id: ReplicaOpId, effect: &PolicyEffect) {
         match *effect {
             PolicyEffect::Send {
                 from,
@@ -76,42 +81,42 @@ impl ReplicaHandler<'_, '_> {
                 });
             }
             PolicyEffect::AwaitLog { replica, target } => {
-                self.wait_at(id, replica, Awaited::Log(target));
+                self.wait_at(id, replica, WaitCondition::Log(target));
             }
             // A probe has read-only access, so nothing was stored.
-            PolicyEffect::BeginReplay { .. }
+            PolicyEffect::StartReplay { .. }
             | PolicyEffect::AwaitReplay { .. }
             | PolicyEffect::Applied { .. }
             | PolicyEffect::Commit
-                if self.exchanges[id].is_probe => {}
-            PolicyEffect::BeginReplay { replica } => self.begin_replay(id, replica),
+                if self.replica_ops[id].is_probe => {}
+            PolicyEffect::StartReplay { replica } => self.start_replay(id, replica),
             PolicyEffect::AwaitReplay { replica } => self.await_replay(id, replica),
             PolicyEffect::Redirect { to } => {
-                let stream = Purpose::Rerouted.of(self.exchanges[id].rng_stream);
-                self.ask_other_replica(id, to, stream);
+                let stream = StreamLabel::Rerouted.stream(self.replica_ops[id].rng_stream);
+                self.redirect_read(id, to, stream);
             }
             PolicyEffect::Applied { replica, key, held } => {
-                let applied = Applied {
+                let applied = AppliedVersion {
                     key,
                     replica,
                     held,
                     at: self.context.now(),
                 };
-                self.applied(applied);
+                self.on_applied(applied);
             }
             PolicyEffect::Commit => self.commit(id),
             PolicyEffect::Reply { version, read_at } => {
                 self.attach_position(id);
-                self.reply(id, Snapshot::from_replica(version, read_at));
+                self.reply(id, ReadResponse::from_replica(version, read_at));
             }
         }
     }
 
     /// Processes a version that a replica has received: wakes the exchanges that wait for it, and
     /// updates the clock of the replica, the trace and the observers.
-    pub(super) fn applied(&mut self, applied: Applied) {
+    pub(super) fn on_applied(&mut self, applied: AppliedVersion) {
         self.wake_after(&applied);
-        self.group.note_in_journal(&applied);
+        self.group.record_in_journal(&applied);
 
         if let Some(clocks) = &mut self.group.clocks {
             clocks.observe(
@@ -120,21 +125,21 @@ impl ReplicaHandler<'_, '_> {
             );
         }
         if self.group.spec.has_faults
-            && self.group.term_of(applied.replica) == self.group.terms.current()
+            && self.group.replica_term(applied.replica) == self.group.terms.current()
         {
             self.group
                 .commits
                 .lost_writes
-                .note_stored(applied.key, applied.held);
+                .record_stored(applied.key, applied.held);
         }
-        if self.context.part == Part::Writes {
+        if self.context.scope == OpScope::Writes {
             self.group.applied_log.push(applied);
         }
 
         self.context
-            .note(self.group.index, applied.key, || StepKind::Applied {
+            .record_step(self.group.index, applied.key, || StepKind::Applied {
                 replica: applied.replica,
-                held: applied.held,
+                stored_version: applied.held,
             });
         self.effects
             .emit(Effect::Applied(self.group.index, applied));

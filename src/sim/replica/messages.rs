@@ -1,16 +1,16 @@
 //! Messages between the participants of an exchange: its coordinator and the replicas.
 
 use edgelag_base::{Duration, ReplicaIx, Time};
-use edgelag_model::replication::{Delivery, ExchangeKind, Message, Participant};
+use edgelag_model::replication::{Delivery, Message, Participant, ReplicaOpKind};
 
 use super::ReplicaHandler;
-use super::running::RunningExchange;
+use super::running::RunningReplicaOp;
 use crate::event::Event;
 use crate::faults::Dropped;
-use crate::group::absent_messages::OrderedMessage;
+use crate::group::background_traffic::OrderedMessage;
 use crate::group::channels::Channel;
 use crate::group::transit::{OutgoingMessage, Transit};
-use crate::hold::ExchangeId;
+use crate::hold::ReplicaOpId;
 use crate::priority;
 use crate::requests::SentValue;
 use crate::trace::Payload;
@@ -20,35 +20,36 @@ impl ReplicaHandler<'_, '_> {
     /// Sends a message, which first waits for `wait` at its sender. Faults can prevent or lose it.
     pub(super) fn send(
         &mut self,
-        id: ExchangeId,
+        id: ReplicaOpId,
         trip: MemberMessage,
         wait: Duration,
         delivery: Delivery,
     ) {
-        let running = &self.exchanges[id];
-        let subject = running.subject();
+        let running = &self.replica_ops[id];
+        let tag = running.message_tag();
         let mut outgoing = OutgoingMessage {
-            coordinator: running.exchange.coordinator,
+            coordinator: running.replica_op.coordinator,
             trip,
             delivery,
-            rng_stream: subject.rng_stream,
+            rng_stream: tag.rng_stream,
         };
 
-        let Some(sent) = self.group.transmit(self.context, outgoing) else {
+        let Some(send_result) = self.group.transmit(self.context, outgoing) else {
             return;
         };
         // A probe's message waits for earlier ones, but no later one waits for it.
-        if subject.is_probe {
+        if tag.is_probe {
             outgoing.delivery = Delivery::Independent;
         }
-        let wait = wait + self.group.lag_of_message(self.context, outgoing);
+        let wait = wait + self.group.replication_lag(self.context, outgoing);
         if self.group.spec.has_faults {
-            self.note_wait_of_write(id, trip, wait);
+            self.record_write_delay(id, trip, wait);
         }
 
-        let Ok(transit) = sent.and_then(|transit| self.add_transfer_time(id, trip, transit)) else {
-            let ends = self.group.endpoints_of(trip, outgoing.coordinator);
-            self.context.note_lost(subject, ends);
+        let Ok(transit) = send_result.and_then(|transit| self.add_transfer_time(id, trip, transit))
+        else {
+            let endpoints = self.group.endpoints(trip, outgoing.coordinator);
+            self.context.record_lost(tag, endpoints);
             return;
         };
         let Some(wait) = self
@@ -58,10 +59,10 @@ impl ReplicaHandler<'_, '_> {
             return;
         };
         if self.context.trial.sample.is_some() && outgoing.delivery == Delivery::InOrder {
-            self.send_absent_before(outgoing, wait, transit.delay);
+            self.inject_background_traffic(outgoing, wait, transit.delay);
         }
         let mut arrival = self.enter_channel(outgoing, wait, transit.delay);
-        if subject.is_probe {
+        if tag.is_probe {
             arrival =
                 self.group
                     .channels
@@ -71,35 +72,35 @@ impl ReplicaHandler<'_, '_> {
         self.schedule_message(id, outgoing, arrival);
 
         if self.context.tracer.is_some() {
-            let ends = self.group.endpoints_of(trip, outgoing.coordinator);
+            let endpoints = self.group.endpoints(trip, outgoing.coordinator);
             let duration = arrival.since(self.context.now());
             let payload = Payload::Member(trip.message);
             self.context
-                .note_sent(subject, ends, Some(duration), payload);
+                .record_sent(tag, endpoints, Some(duration), payload);
         }
     }
 
     /// Keeps catch-ups from overtaking the write in a message, even if the message is lost.
-    fn note_wait_of_write(&mut self, id: ExchangeId, trip: MemberMessage, wait: Duration) {
+    fn record_write_delay(&mut self, id: ReplicaOpId, trip: MemberMessage, wait: Duration) {
         let policy = &self.group.spec.policy;
         if policy.delays_writes()
             && trip.message == policy.final_message()
             && trip.from == Participant::Coordinator
-            && self.exchanges[id].exchange.kind == ExchangeKind::Write
+            && self.replica_ops[id].replica_op.kind == ReplicaOpKind::Write
             && let Participant::Replica(replica) = trip.to
         {
-            self.note_wait_downstream(id, replica, wait);
+            self.record_downstream_delay(id, replica, wait);
         }
     }
 
     /// Records the wait of a write for a replica, and for those that get the write through it.
-    fn note_wait_downstream(&mut self, id: ExchangeId, replica: ReplicaIx, wait: Duration) {
+    fn record_downstream_delay(&mut self, id: ReplicaOpId, replica: ReplicaIx, wait: Duration) {
         let write = self.write_at(id, replica);
-        self.group.note_lagging(write, self.context.now(), wait);
+        self.group.record_lagging(write, self.context.now(), wait);
 
         let Some(source) = self
             .group
-            .leader_for(self.exchanges[id].exchange.coordinator)
+            .leader_for(self.replica_ops[id].replica_op.coordinator)
         else {
             return;
         };
@@ -108,10 +109,10 @@ impl ReplicaHandler<'_, '_> {
             .group
             .spec
             .policy
-            .downstream_of(replica, source, &self.group.placement)
+            .relay_targets(replica, source, &self.group.placement)
         {
-            let lag = self.group.lag_of_log(self.context, relay, next);
-            self.note_wait_downstream(id, next, wait + lag);
+            let lag = self.group.receive_lag(self.context, relay, next);
+            self.record_downstream_delay(id, next, wait + lag);
         }
     }
 
@@ -120,20 +121,20 @@ impl ReplicaHandler<'_, '_> {
     #[inline]
     fn add_transfer_time(
         &mut self,
-        id: ExchangeId,
+        id: ReplicaOpId,
         trip: MemberMessage,
         transit: Transit,
     ) -> Result<Transit, Dropped> {
         if !self.uses_stations(id) {
             return Ok(transit);
         }
-        let running = &self.exchanges[id];
-        let Some(value) = value_in(trip.message, running) else {
+        let running = &self.replica_ops[id];
+        let Some(value) = payload_value(trip.message, running) else {
             return Ok(transit);
         };
 
-        let ends = self.group.endpoints_of(trip, running.exchange.coordinator);
-        let transfer = self.stations.send_value(self.context, ends, value)?;
+        let endpoints = self.group.endpoints(trip, running.replica_op.coordinator);
+        let transfer = self.stations.send_value(self.context, endpoints, value)?;
         Ok(Transit {
             delay: transit.delay + transfer,
             held: transit.held + transfer,
@@ -141,7 +142,12 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Lets the messages of the keys that a sample lacks enter the channel before this one.
-    fn send_absent_before(&mut self, outgoing: OutgoingMessage, wait: Duration, delay: Duration) {
+    fn inject_background_traffic(
+        &mut self,
+        outgoing: OutgoingMessage,
+        wait: Duration,
+        delay: Duration,
+    ) {
         let OutgoingMessage {
             coordinator,
             trip,
@@ -149,14 +155,15 @@ impl ReplicaHandler<'_, '_> {
             ..
         } = outgoing;
         let trial = self.context.trial;
-        let by_faults = delay - trial.member_delay(self.group.spec, coordinator, trip, rng_stream);
+        let fault_delay =
+            delay - trial.member_delay(self.group.spec, coordinator, trip, rng_stream);
 
         let message = OrderedMessage {
             coordinator,
             trip,
-            wait: wait + by_faults,
+            wait: wait + fault_delay,
         };
-        self.group.send_absent_before(self.context, message);
+        self.group.inject_background_traffic(self.context, message);
     }
 
     /// Queues a message behind the earlier ones of its channel, as far as its kind of delivery
@@ -169,25 +176,25 @@ impl ReplicaHandler<'_, '_> {
         delay: Duration,
     ) -> Time {
         let now = self.context.now();
-        let unqueued = now + (wait + delay);
+        let earliest_arrival = now + (wait + delay);
 
         let channels = &mut self.group.channels;
         let channel = Channel::for_message(outgoing.trip, outgoing.coordinator);
         match outgoing.delivery {
-            Delivery::Independent | Delivery::Batched(_) => unqueued,
+            Delivery::Independent | Delivery::Batched(_) => earliest_arrival,
             Delivery::InOrder if outgoing.trip.message == Message::Apply => {
-                channels.send_notice(channel, unqueued)
+                channels.send_notice(channel, earliest_arrival)
             }
-            Delivery::InOrder => channels.send_in_order(channel, unqueued),
+            Delivery::InOrder => channels.send_in_order(channel, earliest_arrival),
         }
     }
 
     /// Counts a message as in flight, and lets it reach its receiver at `arrival`.
     #[inline]
-    fn schedule_message(&mut self, id: ExchangeId, outgoing: OutgoingMessage, arrival: Time) {
+    fn schedule_message(&mut self, id: ReplicaOpId, outgoing: OutgoingMessage, arrival: Time) {
         let MemberMessage { from, to, message } = outgoing.trip;
-        let running = &mut self.exchanges[id];
-        running.exchange.note_sent(to, message);
+        let running = &mut self.replica_ops[id];
+        running.replica_op.record_sent(to, message);
 
         let priority = running.priority();
         let event = Event::AtMember(running.holds.acquire(id), to, message);
@@ -196,32 +203,35 @@ impl ReplicaHandler<'_, '_> {
             && let Participant::Replica(voter) = from
         {
             // Simultaneous confirmations arrive in request order, like the responses to reads.
-            let rank = priority::rank_of_confirmation(running.rank, voter);
-            self.context.at_ranked(arrival, priority, rank, event);
+            let rank = priority::confirmation_rank(running.rank, voter);
+            self.context.schedule_ranked(arrival, priority, rank, event);
         } else {
-            self.context.at(arrival, priority, event);
+            self.context.schedule_at(arrival, priority, event);
         }
     }
 
     /// Delivers a message to a participant of an exchange. A participant that is down, or in
     /// another term than a write, does not respond.
-    pub(crate) fn deliver(&mut self, id: ExchangeId, at: Participant, message: Message) {
-        let running = &mut self.exchanges[id];
+    pub(crate) fn deliver(&mut self, id: ReplicaOpId, receiver: Participant, message: Message) {
+        let running = &mut self.replica_ops[id];
         if self
             .group
-            .hold_back(at, message, || running.holds.acquire(id))
+            .hold_back(receiver, message, || running.holds.acquire(id))
         {
             return;
         }
-        running.exchange.note_delivered(at, message);
+        running.replica_op.record_delivered(receiver, message);
 
-        let coordinator = running.exchange.coordinator;
+        let coordinator = running.replica_op.coordinator;
         if !self
             .group
-            .responds_to(at, message, coordinator, self.context.now())
-            || self
-                .group
-                .disowns(at, message, &running.exchange, running.term)
+            .responds_to(receiver, message, coordinator, self.context.now())
+            || self.group.ignores_write_message(
+                receiver,
+                message,
+                &running.replica_op,
+                running.term,
+            )
         {
             return;
         }
@@ -229,22 +239,22 @@ impl ReplicaHandler<'_, '_> {
         if message == Message::CaughtUp && running.token_requirement.is_some() {
             self.resume_with_token(id);
         } else {
-            self.run_policy(id, |policy, exchange, context| {
-                policy.receive(at, message, exchange, context);
+            self.run_policy(id, |policy, replica_op, context| {
+                policy.receive(receiver, message, replica_op, context);
             });
         }
     }
 }
 
 /// The value that a message of an exchange carries, if any.
-fn value_in(message: Message, running: &RunningExchange) -> Option<SentValue> {
+fn payload_value(message: Message, running: &RunningReplicaOp) -> Option<SentValue> {
     let is_absent = match message {
         Message::ReadReply { version, .. } => version.is_absent(),
-        _ => running.exchange.version_to_store(message)?.is_absent(),
+        _ => running.replica_op.version_to_store(message)?.is_absent(),
     };
     Some(SentValue {
         namespace: running.namespace,
-        key: running.exchange.key,
+        key: running.replica_op.key,
         is_absent,
         thinning: running.thinning,
     })

@@ -5,21 +5,21 @@ use edgelag_model::replication::Participant;
 
 use super::ReplicaHandler;
 use crate::event::Requester;
-use crate::hold::ExchangeId;
+use crate::hold::ReplicaOpId;
 
 impl ReplicaHandler<'_, '_> {
     /// Parks a request whose coordinator is down, or is a leader whose lease has expired or that is
     /// handing off. Returns whether it did.
     #[inline]
-    pub(super) fn park_if_unavailable(&mut self, id: ExchangeId) -> bool {
-        let running = &mut self.exchanges[id];
+    pub(super) fn park_if_unavailable(&mut self, id: ReplicaOpId) -> bool {
+        let running = &mut self.replica_ops[id];
         if self
             .group
-            .is_up(Participant::Coordinator, running.exchange.coordinator)
+            .is_up(Participant::Coordinator, running.replica_op.coordinator)
             && !self
                 .group
-                .lease_expired(&running.exchange, self.context.now())
-            && (running.is_accepted || !self.group.awaits_handoff(&running.exchange))
+                .lease_expired(&running.replica_op, self.context.now())
+            && (running.is_accepted || !self.group.awaits_handoff(&running.replica_op))
         {
             return false;
         }
@@ -34,12 +34,12 @@ impl ReplicaHandler<'_, '_> {
         self.update_log();
 
         for hold in self.group.membership.take_parked() {
-            let running = &self.exchanges[hold.id()];
-            if !running.is_answered {
+            let running = &self.replica_ops[hold.id()];
+            if !running.has_result {
                 // On its way to the same dead node, it would miss a failover.
-                let renewed = self.group.renewed_route(&running.exchange).coordinator();
-                if renewed == running.exchange.coordinator
-                    && !self.group.is_up(Participant::Coordinator, renewed)
+                let coordinator = self.group.retry_route(&running.replica_op).coordinator();
+                if coordinator == running.replica_op.coordinator
+                    && !self.group.is_up(Participant::Coordinator, coordinator)
                 {
                     self.group.membership.park(hold);
                     continue;
@@ -51,10 +51,10 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Fails all operations that wait at a site for a response of the replicas.
-    pub(crate) fn fail_waiting(&mut self, site: LocationIx) {
-        let mut waiting = Vec::new();
-        for (id, running) in self.exchanges.running.iter_mut() {
-            if running.namespace != self.group.index || running.from != site {
+    pub(crate) fn fail_waiting(&mut self, location: LocationIx) {
+        let mut holds = Vec::new();
+        for (id, running) in self.replica_ops.running.iter_mut() {
+            if running.namespace != self.group.index || running.from != location {
                 continue;
             }
 
@@ -64,14 +64,14 @@ impl ReplicaHandler<'_, '_> {
                 running.requester,
                 Requester::Read(_) | Requester::Write(_) | Requester::Probe(_)
             ) {
-                waiting.push(running.holds.acquire(id));
+                holds.push(running.holds.acquire(id));
             }
         }
 
         // Ids depend on the execution. The order decides which operations may still retry within
         // their budget.
-        waiting.sort_by_key(|hold| self.exchanges[hold.id()].rng_stream.bits());
-        for hold in waiting {
+        holds.sort_by_key(|hold| self.replica_ops[hold.id()].rng_stream.bits());
+        for hold in holds {
             self.fail(hold.id(), Failure::Unavailable);
             self.release(hold);
         }

@@ -1,66 +1,65 @@
 //! Responses on their way from the coordinator to the requester.
 
 use edgelag_base::{Duration, Failure};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::network::Leg;
-use edgelag_model::replication::ExchangeKind;
+use edgelag_model::replication::ReplicaOpKind;
 
 use super::ReplicaHandler;
 use crate::effect::Effect;
 use crate::event::Event;
 use crate::faults::links::Dropped;
 use crate::group::confirmations::EntryPoint;
-use crate::hold::ExchangeId;
-use crate::message::{Endpoints, Subject};
+use crate::hold::ReplicaOpId;
+use crate::message::{Endpoints, MessageTag};
 use crate::priority;
 use crate::requests::SentValue;
 use crate::trace::{Payload, StepKind};
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 impl ReplicaHandler<'_, '_> {
     /// Sends the response of the coordinator to the requester.
     #[inline(always)]
-    pub(super) fn reply(&mut self, id: ExchangeId, snapshot: Snapshot) {
-        let running = &mut self.exchanges[id];
-        running.response = Some(snapshot);
-        let subject = running.subject();
-        let kind = running.exchange.kind;
-        let ends = Endpoints::new(running.exchange.coordinator, running.from);
-        let has_read =
-            kind == ExchangeKind::Read && !running.is_probe && snapshot.failure.is_none();
-        let value = if has_read {
+    pub(super) fn reply(&mut self, id: ReplicaOpId, response: ReadResponse) {
+        let running = &mut self.replica_ops[id];
+        running.response = Some(response);
+        let tag = running.message_tag();
+        let kind = running.replica_op.kind;
+        let endpoints = Endpoints::new(running.replica_op.coordinator, running.from);
+        let returns_value =
+            kind == ReplicaOpKind::Read && !running.is_probe && response.failure.is_none();
+        let value = if returns_value {
             Some(SentValue {
                 thinning: running.thinning,
-                ..SentValue::new(subject.namespace, subject.key, snapshot.version)
+                ..SentValue::new(tag.namespace, tag.key, response.version)
             })
         } else {
             None
         };
 
-        if has_read && self.group.spec.policy.hedges_by_quantile() {
-            let latency = self.context.now().since(running.exchange.begun);
-            let weight = self
-                .context
-                .trial
-                .stratum_size(subject.namespace, subject.key);
-            self.group.read_latencies.record(ends.from, latency, weight);
+        if returns_value && self.group.spec.policy.hedges_by_quantile() {
+            let latency = self.context.now().since(running.replica_op.started_at);
+            let weight = self.context.trial.stratum_size(tag.namespace, tag.key);
+            self.group
+                .read_latencies
+                .record(endpoints.from, latency, weight);
         }
-        if self.group.confirming_entry(kind, running.from) == Some(EntryPoint::Leader) {
+        if self.group.confirmation_entry_point(kind, running.from) == Some(EntryPoint::Leader) {
             self.end_confirmation(id);
         }
 
-        self.context.note_request(subject, || StepKind::Replied {
-            trace_id: subject.trace_id(),
-            at: ends.from,
-            snapshot,
+        self.context.record_request_step(tag, || StepKind::Replied {
+            trace_id: tag.trace_id(),
+            at: endpoints.from,
+            response,
         });
-        let Ok(delay) = self.transmit_reply(subject, ends, value) else {
-            self.context.note_lost(subject, ends);
+        let Ok(delay) = self.transmit_reply(tag, endpoints, value) else {
+            self.context.record_lost(tag, endpoints);
             return;
         };
 
-        let payload = Payload::FromCoordinator(snapshot.version);
-        self.context.note_sent(subject, ends, delay, payload);
+        let payload = Payload::FromCoordinator(response.version);
+        self.context.record_sent(tag, endpoints, delay, payload);
         self.schedule_reply(id, delay);
     }
 
@@ -69,43 +68,49 @@ impl ReplicaHandler<'_, '_> {
     #[inline]
     fn transmit_reply(
         &mut self,
-        subject: Subject,
-        ends: Endpoints,
+        tag: MessageTag,
+        endpoints: Endpoints,
         value: Option<SentValue>,
     ) -> Result<Option<Duration>, Dropped> {
         let stream = self
             .context
             .trial
-            .response_purpose(Purpose::CoordinatorDown, Leg::Response, ends.from, ends.to)
-            .of(subject.rng_stream);
-        let delay = self.context.reply_delay(subject.namespace, ends, stream);
+            .response_label(
+                StreamLabel::CoordinatorDown,
+                Leg::Response,
+                endpoints.from,
+                endpoints.to,
+            )
+            .stream(tag.rng_stream);
+        let delay = self.context.reply_delay(tag.namespace, endpoints, stream);
 
         let Some(value) = value else {
             return delay;
         };
-        self.stations.add_transfer(self.context, ends, delay, value)
+        self.stations
+            .add_transfer(self.context, endpoints, delay, value)
     }
 
     /// Lets a response reach the requester after `delay`.
     #[inline]
-    fn schedule_reply(&mut self, id: ExchangeId, delay: Option<Duration>) {
-        let running = &self.exchanges[id];
-        match (running.exchange.kind, delay) {
-            (ExchangeKind::Write, None) => self.receive_response(id),
-            (ExchangeKind::Write, Some(delay)) => self.schedule(id, delay, Event::AtRequester),
+    fn schedule_reply(&mut self, id: ReplicaOpId, delay: Option<Duration>) {
+        let running = &self.replica_ops[id];
+        match (running.replica_op.kind, delay) {
+            (ReplicaOpKind::Write, None) => self.receive_response(id),
+            (ReplicaOpKind::Write, Some(delay)) => self.schedule(id, delay, Event::AtRequester),
             // Computed reads are scheduled earlier, so the order must not depend on that.
-            (ExchangeKind::Read, _) => {
+            (ReplicaOpKind::Read, _) => {
                 let at = self.context.now() + delay.unwrap_or_default();
                 let priority = running.priority();
-                let rank = priority::rank_of_response(running.rank);
-                let event = Event::AtRequester(self.exchanges.hold(id));
-                self.context.at_ranked(at, priority, rank, event);
+                let rank = priority::response_rank(running.rank);
+                let event = Event::AtRequester(self.replica_ops.hold(id));
+                self.context.schedule_ranked(at, priority, rank, event);
             }
         }
     }
 
-    pub(crate) fn receive_response(&mut self, id: ExchangeId) {
-        let response = self.exchanges[id]
+    pub(crate) fn receive_response(&mut self, id: ReplicaOpId) {
+        let response = self.replica_ops[id]
             .response
             .expect("the coordinator has responded");
         self.return_to_requester(id, response);
@@ -113,18 +118,18 @@ impl ReplicaHandler<'_, '_> {
 
     /// Gives the requester a failure at once, without a message from the coordinator.
     #[inline]
-    pub(crate) fn fail(&mut self, id: ExchangeId, failure: Failure) {
-        self.return_to_requester(id, Snapshot::failed(failure, self.context.now()));
+    pub(crate) fn fail(&mut self, id: ReplicaOpId, failure: Failure) {
+        self.return_to_requester(id, ReadResponse::failed(failure, self.context.now()));
     }
 
     /// Passes a result to the requester, unless it already has one.
     #[inline]
-    fn return_to_requester(&mut self, id: ExchangeId, result: Snapshot) {
-        let running = &mut self.exchanges[id];
-        if running.is_answered {
+    fn return_to_requester(&mut self, id: ReplicaOpId, result: ReadResponse) {
+        let running = &mut self.replica_ops[id];
+        if running.has_result {
             return;
         }
-        running.is_answered = true;
+        running.has_result = true;
         running.token_holder = None;
         let requester = running.requester;
 
@@ -135,23 +140,23 @@ impl ReplicaHandler<'_, '_> {
 
     /// Counts where a measured read has ended, and how long it has waited there.
     #[inline]
-    fn count_response(&mut self, id: ExchangeId, result: Snapshot) {
-        let read = &self.exchanges[id];
+    fn count_response(&mut self, id: ReplicaOpId, result: ReadResponse) {
+        let read = &self.replica_ops[id];
         let Some(reader) = read.measured_at else {
             return;
         };
 
-        let key = read.exchange.key;
+        let key = read.replica_op.key;
         let weight = self.weight(read.requester, key);
-        let is_from_leader = self.group.leads(read.exchange.coordinator);
+        let is_from_leader = self.group.hosts_leader(read.replica_op.coordinator);
         self.meter
             .count_origin_response(reader, key, result, is_from_leader, read.strong, weight);
 
         if let Some(since) = read.waiting_since
             && result.read_at > since
         {
-            self.meter.tally.record(result.read_at, |tally| {
-                tally
+            self.meter.counters.record(result.read_at, |counters| {
+                counters
                     .location(reader)
                     .routing
                     .count_wait(result.read_at.since(since), weight);

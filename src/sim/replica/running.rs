@@ -1,14 +1,14 @@
 //! The state of one exchange with the replicas.
 
 use edgelag_base::{LocationIx, NamespaceIx, RngStream, Time, Version};
-use edgelag_model::cache::Snapshot;
-use edgelag_model::replication::{Exchange, ExchangeKind, Route, StrongRead};
+use edgelag_model::cache::ReadResponse;
+use edgelag_model::replication::{ReplicaOp, ReplicaOpKind, Route, StrongRead};
 
 use crate::event::{OpId, Requester};
 use crate::event_queue::Priority;
 use crate::group::terms::Term;
 use crate::hold::Holds;
-use crate::message::Subject;
+use crate::message::MessageTag;
 use crate::priority;
 use crate::request_record::WriteTags;
 use crate::requests::{NewValue, Request};
@@ -16,9 +16,9 @@ use crate::session::tokens::TokenRequirement;
 
 /// An exchange in progress.
 #[derive(Debug)]
-pub(crate) struct RunningExchange {
+pub(crate) struct RunningReplicaOp {
     /// The state that the replication policy keeps.
-    pub(super) exchange: Exchange,
+    pub(super) replica_op: ReplicaOp,
     pub(super) namespace: NamespaceIx,
     /// The location of the requester.
     pub(super) from: LocationIx,
@@ -34,9 +34,9 @@ pub(crate) struct RunningExchange {
     /// Whether the coordinator has accepted the request. Forwarded requests are not checked again.
     pub(super) is_accepted: bool,
     /// The response, once the coordinator has sent one.
-    pub(super) response: Option<Snapshot>,
+    pub(super) response: Option<ReadResponse>,
     /// Whether the requester has received a response or has timed out.
-    pub(super) is_answered: bool,
+    pub(super) has_result: bool,
 
     /// The term in which the coordinator began a write.
     pub(super) term: Term,
@@ -55,7 +55,7 @@ pub(crate) struct RunningExchange {
     pub(super) token_requirement: Option<TokenRequirement>,
 }
 
-impl RunningExchange {
+impl RunningReplicaOp {
     /// A request before it reaches the coordinator of its route.
     #[inline]
     pub(super) fn new(
@@ -63,9 +63,9 @@ impl RunningExchange {
         request: Request,
         route: Route,
         rank: u32,
-    ) -> RunningExchange {
-        RunningExchange {
-            exchange: route.exchange(),
+    ) -> RunningReplicaOp {
+        RunningReplicaOp {
+            replica_op: route.replica_op(),
             namespace: request.namespace,
             from: request.from,
             requester,
@@ -76,7 +76,7 @@ impl RunningExchange {
             holds: Holds::default(),
             is_accepted: false,
             response: None,
-            is_answered: false,
+            has_result: false,
             term: Term::default(),
             value: None,
             tags: None,
@@ -94,7 +94,7 @@ impl RunningExchange {
         Request {
             namespace: self.namespace,
             from: self.from,
-            key: self.exchange.key,
+            key: self.replica_op.key,
             rng_stream: self.rng_stream,
             thinning: self.thinning,
             is_probe: self.is_probe,
@@ -102,10 +102,10 @@ impl RunningExchange {
     }
 
     /// The key of the exchange and the request that it belongs to, for traces.
-    pub(super) fn subject(&self) -> Subject {
-        Subject {
+    pub(super) fn message_tag(&self) -> MessageTag {
+        MessageTag {
             namespace: self.namespace,
-            key: self.exchange.key,
+            key: self.replica_op.key,
             rng_stream: self.rng_stream,
             is_probe: self.is_probe,
         }
@@ -114,16 +114,16 @@ impl RunningExchange {
     /// The priority of its events.
     #[inline]
     pub(super) fn priority(&self) -> Priority {
-        match self.exchange.kind {
-            ExchangeKind::Read => priority::unless_probe(priority::READ_RESPONSE, self.is_probe),
-            ExchangeKind::Write => priority::WRITE,
+        match self.replica_op.kind {
+            ReplicaOpKind::Read => priority::unless_probe(priority::READ_RESPONSE, self.is_probe),
+            ReplicaOpKind::Write => priority::WRITE,
         }
     }
 
     /// Whether a write deletes its key.
-    pub(super) fn deletes(&self) -> bool {
+    pub(super) fn is_delete(&self) -> bool {
         self.value
-            .map_or(self.exchange.version.is_absent(), |value| value.absent)
+            .map_or(self.replica_op.version.is_absent(), |value| value.is_delete)
     }
 
     /// The version that an update has read.

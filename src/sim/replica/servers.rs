@@ -1,85 +1,90 @@
 //! Requests and messages that need a server at the replica that they reach.
 
 use edgelag_base::{Failure, LocationIx, ReplicaIx};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
-use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, ReadPath};
+use edgelag_model::replication::{Message, Participant, ReadPath, ReplicaOp, ReplicaOpKind};
 use edgelag_model::retransmission::RETRANSMISSION_TIMEOUT;
 use edgelag_model::station::{ServerRole, ServiceKind};
 
 use super::ReplicaHandler;
 use crate::event::Event;
 use crate::faults::Transmission;
-use crate::faults::connections::patience;
+use crate::faults::connections::retransmit_limit;
 use crate::group::membership::MissedWrite;
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
-use crate::hold::{ExchangeId, Hold};
+use crate::hold::{Hold, ReplicaOpId};
 use crate::message::Endpoints;
 use crate::priority;
 use crate::server::task::{Job, ReplicaJob, Submission, Task};
-use crate::trial::sample::Copies;
-use crate::trial::streams::Purpose;
+use crate::trial::sample::SampleWeightKey;
+use crate::trial::streams::StreamLabel;
 
 impl ReplicaHandler<'_, '_> {
     /// A request reaches its coordinator. This takes service time if the coordinator reads or
     /// stores locally.
-    pub(crate) fn reach_coordinator(&mut self, id: ExchangeId) {
-        let Some(task) = self.task_of_coordinator(id) else {
+    pub(crate) fn reach_coordinator(&mut self, id: ReplicaOpId) {
+        let Some(task) = self.coordinator_task(id) else {
             self.coordinate(id);
             return;
         };
 
         match self.submit(
             id,
-            self.exchanges[id].exchange.coordinator,
+            self.replica_ops[id].replica_op.coordinator,
             task,
             ReplicaJob::Coordinate,
         ) {
             Submission::Accepted => {}
             Submission::Immediate => self.coordinate(id),
             Submission::Rejected => {
-                self.reply(id, self.rejection());
+                self.reply(id, self.overloaded_response());
             }
         }
     }
 
     /// The coordinator's own work; `None` if it needs no server.
-    fn task_of_coordinator(&self, id: ExchangeId) -> Option<Task> {
+    fn coordinator_task(&self, id: ReplicaOpId) -> Option<Task> {
         if !self.uses_stations(id) {
             return None;
         }
 
-        let running = &self.exchanges[id];
+        let running = &self.replica_ops[id];
         let needs_server = self.group.spec.policy.coordinator_stores()
             && self
                 .group
-                .is_up(Participant::Coordinator, running.exchange.coordinator)
-            && self.group.forwarded_route(&running.exchange).is_none();
+                .is_up(Participant::Coordinator, running.replica_op.coordinator)
+            && self.group.forwarded_route(&running.replica_op).is_none();
         if !needs_server {
             return None;
         }
 
-        let work = match running.exchange.kind {
-            ExchangeKind::Read => ServiceKind::ReplicaRead,
-            ExchangeKind::Write => ServiceKind::ReplicaWrite,
+        let work = match running.replica_op.kind {
+            ReplicaOpKind::Read => ServiceKind::ReplicaRead,
+            ReplicaOpKind::Write => ServiceKind::ReplicaWrite,
         };
         Some(Task {
             work,
-            rng_stream: Purpose::Service.of(running.rng_stream),
+            rng_stream: StreamLabel::Service.stream(running.rng_stream),
             priority: running.priority(),
-            copies: running.request().copies(),
+            weight_key: running.request().weight_key(),
         })
     }
 
     /// A message reaches a member of an exchange. This takes service time if a replica reads or
     /// stores.
     #[inline(always)]
-    pub(crate) fn reach_member(&mut self, id: ExchangeId, node: Participant, message: Message) {
+    pub(crate) fn reach_participant(
+        &mut self,
+        id: ReplicaOpId,
+        node: Participant,
+        message: Message,
+    ) {
         if self.uses_stations(id)
             && let Participant::Replica(replica) = node
-            && let Some(task) = self.task_of_replica(id, replica, message)
+            && let Some(task) = self.replica_task(id, replica, message)
         {
             self.submit_message(id, replica, message, task);
         } else {
@@ -87,22 +92,35 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    fn submit_message(&mut self, id: ExchangeId, replica: ReplicaIx, message: Message, task: Task) {
+    fn submit_message(
+        &mut self,
+        id: ReplicaOpId,
+        replica: ReplicaIx,
+        message: Message,
+        task: Task,
+    ) {
         let node = Participant::Replica(replica);
         let write = self.repeatable_write(id, node, message);
-        if message == Message::Spread && write.is_some_and(|it| self.group.has_or_is_storing(it)) {
+        if message == Message::Spread
+            && write.is_some_and(|write| self.group.has_or_is_storing(write))
+        {
             return;
         }
 
         // The entries of a log don't overtake those that the replica has missed.
-        let at = self.group.placement.at[replica];
+        let location = self.group.placement.at[replica];
         if let Some(write) = write
             && self.group.spec.policy.orders_writes()
-            && self.group.leader_of(replica) != Some(replica)
-            && let Some(station) = self.group.spec.station(ServerRole::Replicas, task.work, at)
-            && self.stations.has_background_work(station, task.copies.key)
+            && self.group.leader_for_replica(replica) != Some(replica)
+            && let Some(station) =
+                self.group
+                    .spec
+                    .station(ServerRole::Replicas, task.work, location)
+            && self
+                .stations
+                .has_background_work(station, task.weight_key.key)
         {
-            let job = ReplicaJob::Deliver(self.exchanges.hold(id), node, message);
+            let job = ReplicaJob::Deliver(self.replica_ops.hold(id), node, message);
             self.group.being_stored.insert(write);
             self.stations.submit_in_background(
                 self.context,
@@ -113,12 +131,12 @@ impl ReplicaHandler<'_, '_> {
             return;
         }
 
-        match self.submit(id, at, task, |hold| {
+        match self.submit(id, location, task, |hold| {
             ReplicaJob::Deliver(hold, node, message)
         }) {
             Submission::Accepted => self.group.being_stored.extend(write),
             Submission::Immediate => self.deliver(id, node, message),
-            Submission::Rejected => self.refuse_at_replica(id, replica, message),
+            Submission::Rejected => self.shed_message(id, replica, message),
         }
     }
 
@@ -126,7 +144,7 @@ impl ReplicaHandler<'_, '_> {
     #[inline]
     fn repeatable_write(
         &self,
-        id: ExchangeId,
+        id: ReplicaOpId,
         node: Participant,
         message: Message,
     ) -> Option<ReceivedWrite> {
@@ -135,24 +153,19 @@ impl ReplicaHandler<'_, '_> {
         };
 
         let is_write = matches!(message, Message::Store | Message::Relay | Message::Spread)
-            && self.exchanges[id].exchange.kind == ExchangeKind::Write;
+            && self.replica_ops[id].replica_op.kind == ReplicaOpKind::Write;
         let may_repeat = self.group.spec.has_faults || self.group.spec.policy.has_anti_entropy();
         (is_write && may_repeat).then(|| self.write_at(id, replica))
     }
 
-    fn leave_server(&mut self, id: ExchangeId, node: Participant, message: Message) {
+    fn leave_server(&mut self, id: ReplicaOpId, node: Participant, message: Message) {
         if let Some(write) = self.repeatable_write(id, node, message) {
             self.group.being_stored.remove(&write);
         }
     }
 
     /// The work that a message causes at a replica; `None` if it needs no server.
-    fn task_of_replica(
-        &self,
-        id: ExchangeId,
-        replica: ReplicaIx,
-        message: Message,
-    ) -> Option<Task> {
+    fn replica_task(&self, id: ReplicaOpId, replica: ReplicaIx, message: Message) -> Option<Task> {
         let work = match message {
             Message::Store
             | Message::Relay
@@ -171,68 +184,72 @@ impl ReplicaHandler<'_, '_> {
             | Message::ReadReply { .. } => return None,
         };
 
-        let running = &self.exchanges[id];
+        let running = &self.replica_ops[id];
         let node = Participant::Replica(replica);
-        if !self.group.is_up(node, running.exchange.coordinator) {
+        if !self.group.is_up(node, running.replica_op.coordinator) {
             return None;
         }
 
-        let rng_stream = Purpose::Service
+        let rng_stream = StreamLabel::Service
             .nth(running.rng_stream, replica.0)
             .substream(work as u64);
         Some(Task {
             work,
             rng_stream,
             priority: running.priority(),
-            copies: running.request().copies(),
+            weight_key: running.request().weight_key(),
         })
     }
 
     /// The queue of a replica is full. The replica ignores the message, as if it were down, with
     /// two exceptions: writes to followers are sent again later, and a read that asks no other
     /// replica receives a rejection.
-    fn refuse_at_replica(&mut self, id: ExchangeId, replica: ReplicaIx, message: Message) {
+    fn shed_message(&mut self, id: ReplicaOpId, replica: ReplicaIx, message: Message) {
         let node = Participant::Replica(replica);
-        let running = &mut self.exchanges[id];
+        let running = &mut self.replica_ops[id];
         let spec = self.group.spec;
-        let kind = running.exchange.kind;
+        let kind = running.replica_op.kind;
 
         if message == Message::Store && spec.policy.resends_writes() {
             // Waiting as long as the exchange has lasted doubles the timeout each time.
             let now = self.context.now();
-            let Exchange {
-                begun, coordinator, ..
-            } = running.exchange;
-            let due = now + now.since(begun).max(RETRANSMISSION_TIMEOUT);
+            let ReplicaOp {
+                started_at,
+                coordinator,
+                ..
+            } = running.replica_op;
+            let due_at = now + now.since(started_at).max(RETRANSMISSION_TIMEOUT);
 
             if !self
                 .group
                 .membership
-                .has_lost_disk_since(coordinator, begun)
-                && let Some(again) = self.group.leaves_disk(self.context, coordinator, due)
+                .has_lost_disk_since(coordinator, started_at)
+                && let Some(retry_at) =
+                    self.group
+                        .durable_departure_time(self.context, coordinator, due_at)
             {
                 let event = Event::AtMember(running.holds.acquire(id), node, message);
-                self.context.at(again, priority::WRITE, event);
+                self.context.schedule_at(retry_at, priority::WRITE, event);
                 return;
             }
         }
 
-        running.exchange.note_delivered(node, message);
-        if kind == ExchangeKind::Read
-            && !running.is_answered
-            && asks_one_replica(spec, &running.exchange)
+        running.replica_op.record_delivered(node, message);
+        if kind == ReplicaOpKind::Read
+            && !running.has_result
+            && queries_single_replica(spec, &running.replica_op)
         {
             self.reject_read(id, replica);
         }
     }
 
     /// Sends the rejection of a read from a replica through the coordinator to the requester.
-    fn reject_read(&mut self, id: ExchangeId, replica: ReplicaIx) {
-        self.exchanges[id].response = Some(self.rejection());
+    fn reject_read(&mut self, id: ReplicaOpId, replica: ReplicaIx) {
+        self.replica_ops[id].response = Some(self.overloaded_response());
 
-        let running = &self.exchanges[id];
-        let subject = running.subject();
-        let coordinator = running.exchange.coordinator;
+        let running = &self.replica_ops[id];
+        let tag = running.message_tag();
+        let coordinator = running.replica_op.coordinator;
         let trial = self.context.trial;
 
         let to_coordinator = Endpoints::new(self.group.placement.at[replica], coordinator);
@@ -241,19 +258,19 @@ impl ReplicaHandler<'_, '_> {
             Leg::ReadResponse,
             replica,
             coordinator,
-            subject.rng_stream,
+            tag.rng_stream,
         );
         if let Some(faults) = &self.context.faults {
-            let sent = Transmission {
+            let transmission = Transmission {
                 from: to_coordinator.from,
                 to: coordinator,
                 at: self.context.now(),
                 delay,
-                rng_stream: Purpose::Service.nth(subject.rng_stream, replica.0),
-                patience: patience(self.group.spec),
+                rng_stream: StreamLabel::Service.nth(tag.rng_stream, replica.0),
+                retransmit_limit: retransmit_limit(self.group.spec),
             };
-            let Ok(extra_delay) = faults.extra_delay(sent) else {
-                self.context.note_lost(subject, to_coordinator);
+            let Ok(extra_delay) = faults.extra_delay(transmission) else {
+                self.context.record_lost(tag, to_coordinator);
                 return;
             };
             delay += extra_delay;
@@ -261,18 +278,18 @@ impl ReplicaHandler<'_, '_> {
 
         let to_requester = Endpoints::new(coordinator, running.from);
         let rng_stream = trial
-            .response_purpose(
-                Purpose::CoordinatorDown,
+            .response_label(
+                StreamLabel::CoordinatorDown,
                 Leg::Response,
                 coordinator,
                 running.from,
             )
-            .of(subject.rng_stream);
-        let sent =
+            .stream(tag.rng_stream);
+        let send_result =
             self.context
-                .message_delay(subject.namespace, Leg::Response, to_requester, rng_stream);
-        let Ok(last_hop) = sent else {
-            self.context.note_lost(subject, to_requester);
+                .message_delay(tag.namespace, Leg::Response, to_requester, rng_stream);
+        let Ok(last_hop) = send_result else {
+            self.context.record_lost(tag, to_requester);
             return;
         };
         delay += last_hop.unwrap_or_default();
@@ -282,20 +299,23 @@ impl ReplicaHandler<'_, '_> {
 
     /// Whether an exchange may put load on servers and links.
     #[inline]
-    pub(super) fn uses_stations(&self, id: ExchangeId) -> bool {
-        self.stations.exist() && !self.exchanges[id].is_probe
+    pub(super) fn uses_stations(&self, id: ReplicaOpId) -> bool {
+        self.stations.is_enabled() && !self.replica_ops[id].is_probe
     }
 
     fn submit(
         &mut self,
-        id: ExchangeId,
-        at: LocationIx,
+        id: ReplicaOpId,
+        location: LocationIx,
         task: Task,
         job: impl FnOnce(Hold) -> ReplicaJob,
     ) -> Submission {
-        let station = self.group.spec.station(ServerRole::Replicas, task.work, at);
+        let station = self
+            .group
+            .spec
+            .station(ServerRole::Replicas, task.work, location);
         self.stations.submit(self.context, station, task, || {
-            Job::Replica(self.group.index, job(self.exchanges.hold(id)))
+            Job::Replica(self.group.index, job(self.replica_ops.hold(id)))
         })
     }
 
@@ -308,8 +328,12 @@ impl ReplicaHandler<'_, '_> {
         term: Term,
     ) -> usize {
         let work = ServiceKind::ReplicaWrite;
-        let at = self.group.placement.at[replica];
-        let Some(station) = self.group.spec.station(ServerRole::Replicas, work, at) else {
+        let location = self.group.placement.at[replica];
+        let Some(station) = self
+            .group
+            .spec
+            .station(ServerRole::Replicas, work, location)
+        else {
             return 0;
         };
 
@@ -318,14 +342,14 @@ impl ReplicaHandler<'_, '_> {
             .group
             .stream
             .named("catch-up")
-            .substream(self.context.trial.streams.location(at))
+            .substream(self.context.trial.streams.location(location))
             .substream(self.context.now().label());
-        for (nth, write) in (0..).zip(writes) {
+        for (index, write) in (0..).zip(writes) {
             let task = Task {
                 work,
-                rng_stream: stream.substream(nth),
+                rng_stream: stream.substream(index),
                 priority: priority::WRITE,
-                copies: Copies {
+                weight_key: SampleWeightKey {
                     namespace,
                     key: write.key,
                     thinning: 1,
@@ -343,9 +367,9 @@ impl ReplicaHandler<'_, '_> {
         match job {
             ReplicaJob::StoreMissed(write, term) => self.finish_missed_write(write, term),
             ReplicaJob::Coordinate(hold) => self.resume(hold, Self::coordinate),
-            ReplicaJob::Deliver(hold, at, message) => {
-                self.leave_server(hold.id(), at, message);
-                self.deliver(hold.id(), at, message);
+            ReplicaJob::Deliver(hold, node, message) => {
+                self.leave_server(hold.id(), node, message);
+                self.deliver(hold.id(), node, message);
                 self.release(hold);
             }
         }
@@ -356,27 +380,27 @@ impl ReplicaHandler<'_, '_> {
         match job {
             ReplicaJob::StoreMissed(write, _) => self.end_missed_write(write.replica),
             ReplicaJob::Coordinate(hold) => self.release(hold),
-            ReplicaJob::Deliver(hold, at, message) => {
-                self.leave_server(hold.id(), at, message);
-                self.exchanges[hold.id()]
-                    .exchange
-                    .note_delivered(at, message);
+            ReplicaJob::Deliver(hold, node, message) => {
+                self.leave_server(hold.id(), node, message);
+                self.replica_ops[hold.id()]
+                    .replica_op
+                    .record_delivered(node, message);
                 self.release(hold);
             }
         }
     }
 
     /// The response to a request that finds the queue full.
-    fn rejection(&self) -> Snapshot {
-        Snapshot::failed(Failure::Overloaded, self.context.now())
+    fn overloaded_response(&self) -> ReadResponse {
+        ReadResponse::failed(Failure::Overloaded, self.context.now())
     }
 }
 
 /// Whether a read asks exactly one replica, by a message.
-fn asks_one_replica(spec: &Namespace, exchange: &Exchange) -> bool {
-    let mut asked = 0;
+fn queries_single_replica(spec: &Namespace, replica_op: &ReplicaOp) -> bool {
+    let mut replica_count = 0;
     spec.policy
-        .route_of(exchange, &spec.placement)
-        .for_each_asked(|_| asked += 1);
-    spec.policy.read_path() == ReadPath::Collected && asked == 1
+        .current_route(replica_op, &spec.placement)
+        .for_each_queried(|_| replica_count += 1);
+    spec.policy.read_path() == ReadPath::Collected && replica_count == 1
 }

@@ -3,23 +3,23 @@
 
 use edgelag_base::{ReplicaIx, Time};
 use edgelag_model::case::WhenBehind;
-use edgelag_model::replication::{Exchange, ExchangeKind, Policy};
+use edgelag_model::replication::{Policy, ReplicaOp, ReplicaOpKind};
 
 use super::ReplicaHandler;
-use super::running::RunningExchange;
+use super::running::RunningReplicaOp;
 use crate::effect::Effect;
 use crate::event::Event;
 use crate::group::ReplicaGroup;
-use crate::hold::ExchangeId;
-use crate::replica::waiting::Awaited;
-use crate::session::tokens::{Required, TokenRequirement};
-use crate::trial::streams::Purpose;
+use crate::hold::ReplicaOpId;
+use crate::replica::waiting::WaitCondition;
+use crate::session::tokens::{RequiredState, TokenRequirement};
+use crate::trial::streams::StreamLabel;
 
-impl From<Required> for Awaited {
-    fn from(required: Required) -> Awaited {
+impl From<RequiredState> for WaitCondition {
+    fn from(required: RequiredState) -> WaitCondition {
         match required {
-            Required::Position(position) => Awaited::Log(position.into()),
-            Required::Version(version) => Awaited::Version(version),
+            RequiredState::Position(position) => WaitCondition::Log(position.into()),
+            RequiredState::Version(version) => WaitCondition::Version(version),
         }
     }
 }
@@ -28,59 +28,71 @@ impl ReplicaHandler<'_, '_> {
     /// Defers a read if its replica is behind the session token: the read then waits, or goes to
     /// another replica. Returns whether it was deferred.
     #[inline]
-    pub(super) fn defer_for_token(&mut self, id: ExchangeId) -> bool {
+    pub(super) fn defer_for_token(&mut self, id: ReplicaOpId) -> bool {
         let now = self.context.now();
-        let running = &self.exchanges[id];
+        let running = &self.replica_ops[id];
         let Some(requirement) = running.token_requirement else {
             return false;
         };
-        let lacked = match self.group.replica_behind(running, requirement, now) {
-            Some(behind) => Some((behind, requirement.required.into())),
-            None => self.lacked_in_old_term(running),
+        let unmet = match self.group.replica_behind(running, requirement, now) {
+            Some(lagging_replica) => Some((lagging_replica, requirement.required.into())),
+            None => self.old_term_wait_condition(running),
         };
-        let Some((behind, awaited)) = lacked else {
+        let Some((lagging_replica, condition)) = unmet else {
             return false;
         };
-        let alternative = self.group.alternative_replica(running, requirement, behind);
+        let alternative = self
+            .group
+            .alternative_replica(running, requirement, lagging_replica);
 
         // Bounds refer to the arrival of the read.
-        self.exchanges[id].exchange.begun = now;
-        if !requirement.has_moved() {
+        self.replica_ops[id].replica_op.started_at = now;
+        if !requirement.was_redirected() {
             self.start_token_timeout(id, requirement);
         }
         match alternative {
             Some(other) => self.redirect_for_token(id, requirement, other),
-            None => self.wait_for_token(id, behind, awaited),
+            None => self.wait_for_token(id, lagging_replica, condition),
         }
         true
     }
 
     /// Continues a read with a token after a wait. If it has waited for bounds, they are checked
     /// again.
-    pub(super) fn resume_with_token(&mut self, id: ExchangeId) {
-        match self.lacked_in_old_term(&self.exchanges[id]) {
-            Some((behind, awaited)) => self.wait_for_token(id, behind, awaited),
+    pub(super) fn resume_with_token(&mut self, id: ReplicaOpId) {
+        match self.old_term_wait_condition(&self.replica_ops[id]) {
+            Some((lagging_replica, condition)) => {
+                self.wait_for_token(id, lagging_replica, condition)
+            }
             None => self.run_policy(id, Policy::begin),
         }
     }
 
-    fn wait_for_token(&mut self, id: ExchangeId, behind: ReplicaIx, awaited: Awaited) {
+    fn wait_for_token(
+        &mut self,
+        id: ReplicaOpId,
+        lagging_replica: ReplicaIx,
+        condition: WaitCondition,
+    ) {
         // This is the token's last demand, so later writes of the user cannot starve the read.
-        if let Awaited::VersionOfTerm(_) = awaited {
-            self.exchanges[id].token_requirement = None;
+        if let WaitCondition::VersionOfTerm(_) = condition {
+            self.replica_ops[id].token_requirement = None;
         }
-        self.wait_at(id, behind, awaited);
+        self.wait_at(id, lagging_replica, condition);
     }
 
     /// The replica of a read and what it lacks, if it follows a replaced primary. The writes of
     /// that have no position, so a token requires the user's version of the key instead.
-    fn lacked_in_old_term(&self, read: &RunningExchange) -> Option<(ReplicaIx, Awaited)> {
-        let has_position = matches!(read.token_requirement?.required, Required::Position(_));
-        if self.group.terms.old().is_empty() || !has_position || read.is_answered {
+    fn old_term_wait_condition(
+        &self,
+        read: &RunningReplicaOp,
+    ) -> Option<(ReplicaIx, WaitCondition)> {
+        let has_position = matches!(read.token_requirement?.required, RequiredState::Position(_));
+        if self.group.terms.old().is_empty() || !has_position || read.has_result {
             return None;
         }
 
-        let replica = self.group.route_of(&read.exchange).serving_replica()?;
+        let replica = self.group.route_for(&read.replica_op).serving_replica()?;
         let primary = self
             .group
             .terms
@@ -90,13 +102,17 @@ impl ReplicaHandler<'_, '_> {
             .operations
             .required_version(self.operations.get(read.token_holder?))?;
 
-        let awaited = Awaited::VersionOfTerm(version);
-        let has = |one| {
-            self.group
-                .has_awaited(one, read.exchange.key, awaited, self.context.now())
+        let condition = WaitCondition::VersionOfTerm(version);
+        let has_version = |candidate| {
+            self.group.satisfies_wait(
+                candidate,
+                read.replica_op.key,
+                condition,
+                self.context.now(),
+            )
         };
-        if has(primary) && !has(replica) {
-            Some((replica, awaited))
+        if has_version(primary) && !has_version(replica) {
+            Some((replica, condition))
         } else {
             None
         }
@@ -105,31 +121,31 @@ impl ReplicaHandler<'_, '_> {
     /// Adds a position in the log to the response that a replica is about to send to a user with a
     /// token: that of the user's write, or else that of the replica.
     #[inline]
-    pub(super) fn attach_position(&mut self, id: ExchangeId) {
-        let running = &self.exchanges[id];
+    pub(super) fn attach_position(&mut self, id: ReplicaOpId) {
+        let running = &self.replica_ops[id];
         let Some(log) = self.group.replicas.log() else {
             return;
         };
         let Some(op) = running.token_holder else {
             return;
         };
-        let Some(replica) = self.group.route_of(&running.exchange).serving_replica() else {
+        let Some(replica) = self.group.route_for(&running.replica_op).serving_replica() else {
             return;
         };
 
-        let Exchange { key, version, .. } = running.exchange;
-        let written = match running.exchange.kind {
-            ExchangeKind::Write => log.position_of(key, version),
-            ExchangeKind::Read => None,
+        let ReplicaOp { key, version, .. } = running.replica_op;
+        let write_position = match running.replica_op.kind {
+            ReplicaOpKind::Write => log.find_position(key, version),
+            ReplicaOpKind::Read => None,
         };
-        let position = written.unwrap_or(log.position(replica));
+        let position = write_position.unwrap_or(log.position(replica));
         self.effects.emit(Effect::AttachPosition(op, position));
     }
 
     /// Limits the time for which a read waits and moves on, if its client's token has a timeout.
-    fn start_token_timeout(&mut self, id: ExchangeId, requirement: TokenRequirement) {
-        let population = &self.context.trial.case.populations[requirement.population];
-        if let Some(token) = population.token
+    fn start_token_timeout(&mut self, id: ReplicaOpId, requirement: TokenRequirement) {
+        let client_group = &self.context.trial.case.client_groups[requirement.client_group];
+        if let Some(token) = client_group.token
             && let Some(timeout) = token.timeout
         {
             self.schedule(id, timeout, Event::RequestTimeout);
@@ -137,15 +153,20 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Sends a read to another replica, and counts the try.
-    fn redirect_for_token(&mut self, id: ExchangeId, requirement: TokenRequirement, to: ReplicaIx) {
-        let running = &mut self.exchanges[id];
+    fn redirect_for_token(
+        &mut self,
+        id: ReplicaOpId,
+        requirement: TokenRequirement,
+        to: ReplicaIx,
+    ) {
+        let running = &mut self.replica_ops[id];
         running.token_requirement = Some(TokenRequirement {
-            tried: requirement.tried + 1,
+            redirects: requirement.redirects + 1,
             ..requirement
         });
 
-        let stream = Purpose::Rerouted.nth(running.rng_stream, requirement.tried.into());
-        self.ask_other_replica(id, to, stream);
+        let stream = StreamLabel::Rerouted.nth(running.rng_stream, requirement.redirects.into());
+        self.redirect_read(id, to, stream);
     }
 }
 
@@ -153,13 +174,13 @@ impl ReplicaGroup<'_> {
     /// The replica that serves a read, if it is behind the token.
     fn replica_behind(
         &self,
-        read: &RunningExchange,
+        read: &RunningReplicaOp,
         requirement: TokenRequirement,
         now: Time,
     ) -> Option<ReplicaIx> {
-        let replica = self.route_of(&read.exchange).serving_replica()?;
-        let awaited = requirement.required.into();
-        if self.has_awaited(replica, read.exchange.key, awaited, now) {
+        let replica = self.route_for(&read.replica_op).serving_replica()?;
+        let condition = requirement.required.into();
+        if self.satisfies_wait(replica, read.replica_op.key, condition, now) {
             return None;
         }
         Some(replica)
@@ -169,28 +190,28 @@ impl ReplicaGroup<'_> {
     /// it waits there.
     fn alternative_replica(
         &self,
-        read: &RunningExchange,
+        read: &RunningReplicaOp,
         requirement: TokenRequirement,
-        behind: ReplicaIx,
+        lagging_replica: ReplicaIx,
     ) -> Option<ReplicaIx> {
         // Prevents an overflow of `tried`.
-        if requirement.tried == u8::MAX {
+        if requirement.redirects == u8::MAX {
             return None;
         }
 
         match requirement.when_behind {
             WhenBehind::Wait => None,
             WhenBehind::OtherReplica => {
-                let route = self.route_of(&read.exchange);
+                let route = self.route_for(&read.replica_op);
                 self.placement
-                    .nearest_first(read.from, read.exchange.rng_stream, |other| {
-                        other != behind && route.can_redirect_to(other)
+                    .nearest_first(read.from, read.replica_op.rng_stream, |other| {
+                        other != lagging_replica && route.can_redirect_to(other)
                     })
-                    .nth(usize::from(requirement.tried))
+                    .nth(usize::from(requirement.redirects))
             }
             WhenBehind::Primary => self
                 .leader_for(read.from)
-                .filter(|&leader| leader != behind),
+                .filter(|&leader| leader != lagging_replica),
         }
     }
 }

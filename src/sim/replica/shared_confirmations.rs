@@ -3,17 +3,17 @@
 
 use super::ReplicaHandler;
 use crate::group::confirmations::{EntryPoint, WaitingReads};
-use crate::hold::{ExchangeId, Hold};
+use crate::hold::{Hold, ReplicaOpId};
 
 impl ReplicaHandler<'_, '_> {
     /// Whether a request that has reached `entry` must wait there until the confirmation in
     /// progress ends.
-    pub(super) fn awaits_confirmation(&mut self, id: ExchangeId, entry: EntryPoint) -> bool {
-        let running = &mut self.exchanges[id];
+    pub(super) fn defer_for_confirmation(&mut self, id: ReplicaOpId, entry: EntryPoint) -> bool {
+        let running = &mut self.replica_ops[id];
         if running.is_probe
             || self
                 .group
-                .confirming_entry(running.exchange.kind, running.from)
+                .confirmation_entry_point(running.replica_op.kind, running.from)
                 != Some(entry)
         {
             return false;
@@ -28,23 +28,23 @@ impl ReplicaHandler<'_, '_> {
     /// member or has timed out. The reads that have waited share the next one: each is simulated as
     /// an exchange of its own, but the response to the first ends the confirmation.
     #[inline]
-    pub(super) fn end_confirmation(&mut self, id: ExchangeId) {
+    pub(super) fn end_confirmation(&mut self, id: ReplicaOpId) {
         if !self.group.shares_confirmations() {
             return;
         }
 
         // Two, if the member of the requester has become the leader since.
-        while let Some(waiting) = self.group.confirmations.end(id) {
-            self.begin_next_confirmation(waiting);
+        while let Some(waiting) = self.group.confirmations.complete(id) {
+            self.start_next_confirmation(waiting);
         }
     }
 
     /// Lets the reads that have waited for a confirmation move on, except those that have timed
     /// out. The first one requests the next confirmation.
-    fn begin_next_confirmation(&mut self, waiting: WaitingReads) {
+    fn start_next_confirmation(&mut self, waiting: WaitingReads) {
         let WaitingReads { entry, mut reads } = waiting;
         let timed_out: Vec<Hold> = reads
-            .extract_if(.., |hold| self.exchanges[hold.id()].is_answered)
+            .extract_if(.., |hold| self.replica_ops[hold.id()].has_result)
             .collect();
         for hold in timed_out {
             self.release(hold);
@@ -52,7 +52,7 @@ impl ReplicaHandler<'_, '_> {
 
         if let Some(first) = reads.first() {
             let confirmations = &mut self.group.confirmations;
-            confirmations.begin(entry, first.id(), self.context.now());
+            confirmations.start(entry, first.id(), self.context.now());
         }
         for hold in reads.drain(..) {
             match entry {

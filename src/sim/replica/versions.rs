@@ -4,38 +4,38 @@ use edgelag_base::{Duration, Failure, Time, Version};
 use edgelag_model::case::Case;
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::quota::QuotaRequest;
-use edgelag_model::replication::{Exchange, ExchangeKind};
+use edgelag_model::replication::{ReplicaOp, ReplicaOpKind};
 
 use super::ReplicaHandler;
-use super::running::RunningExchange;
+use super::running::RunningReplicaOp;
 use crate::context::Context;
 use crate::effect::Effect;
 use crate::event::Requester;
 use crate::group::ReplicaGroup;
-use crate::hold::ExchangeId;
+use crate::hold::ReplicaOpId;
 use crate::requests::{NewValue, StartedWrite};
 use crate::trace::StepKind;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 impl ReplicaGroup<'_> {
     /// Why the coordinator rejects a request: a quota, too few available replicas, fencing or a
     /// failed compare-and-set. `None` if it accepts the request.
-    pub(super) fn rejection(
+    pub(super) fn check_admission(
         &mut self,
         context: &Context,
-        running: &RunningExchange,
+        running: &RunningReplicaOp,
     ) -> Option<Failure> {
         let now = context.now();
-        let Exchange {
+        let ReplicaOp {
             key,
             kind,
             coordinator,
             ..
-        } = running.exchange;
+        } = running.replica_op;
 
         let charge = match kind {
-            ExchangeKind::Read => QuotaRequest::Read,
-            ExchangeKind::Write => QuotaRequest::Write,
+            ReplicaOpKind::Read => QuotaRequest::Read,
+            ReplicaOpKind::Write => QuotaRequest::Write,
         };
         if !running.is_probe
             && !self.try_charge_quota(context.trial, running.request(), charge, now)
@@ -43,14 +43,19 @@ impl ReplicaGroup<'_> {
             return Some(Failure::Throttled);
         }
 
-        let is_fenced = kind == ExchangeKind::Write && self.is_fenced(coordinator, now);
-        if is_fenced || self.spec.policy.rejects(&running.exchange, &self.placement) {
+        let is_fenced = kind == ReplicaOpKind::Write && self.is_fenced(coordinator, now);
+        if is_fenced
+            || self
+                .spec
+                .policy
+                .rejects(&running.replica_op, &self.placement)
+        {
             return Some(Failure::Unavailable);
         }
 
         if matches!(self.spec.updates, UpdatesSpec::CompareAndSet(_))
             && let Some(base) = running.base()
-            && self.newest(coordinator, key, now) != base
+            && self.newest_at_owner(coordinator, key, now) != base
         {
             return Some(Failure::Conflict);
         }
@@ -62,29 +67,29 @@ impl ReplicaGroup<'_> {
     /// `begun` it at that time.
     fn next_version(
         &mut self,
-        write: &RunningExchange,
+        write: &RunningReplicaOp,
         value: NewValue,
-        begun: Time,
+        started_at: Time,
         now: Time,
     ) -> Version {
-        let key = write.exchange.key;
+        let key = write.replica_op.key;
 
         // The owner applies an update to what it has, not to what the client has read.
         let mut base = value.base;
         if value.is_update && matches!(self.spec.updates, UpdatesSpec::AtOwner) {
-            base = Some(self.newest(write.exchange.coordinator, key, now));
+            base = Some(self.newest_at_owner(write.replica_op.coordinator, key, now));
         }
 
         let version = if let Some(clocks) = &mut self.clocks {
-            let stamp = clocks.stamp(write.from, write.exchange.coordinator, now);
-            clocks.observe(write.exchange.coordinator, stamp);
+            let stamp = clocks.stamp(write.from, write.replica_op.coordinator, now);
+            clocks.observe(write.replica_op.coordinator, stamp);
 
             let ledger = self.commits.ledger();
-            let version = ledger.issue_stamped(key, stamp, value.absent, begun);
-            self.note_if_kept(write.exchange.coordinator, key, version);
+            let version = ledger.issue_stamped(key, stamp, value.is_delete, started_at);
+            self.record_if_kept(write.replica_op.coordinator, key, version);
             version
         } else {
-            self.commits.ledger().issue(key, value.absent)
+            self.commits.ledger().issue(key, value.is_delete)
         };
 
         if let Some(in_flight) = &mut self.in_flight_writes {
@@ -99,14 +104,14 @@ impl ReplicaGroup<'_> {
 
 impl ReplicaHandler<'_, '_> {
     /// Issues the version of a client's write that its coordinator has accepted.
-    pub(super) fn issue_version(&mut self, id: ExchangeId, value: NewValue) {
+    pub(super) fn issue_version(&mut self, id: ReplicaOpId, value: NewValue) {
         let now = self.context.now();
-        let running = &mut self.exchanges[id];
-        let subject = running.subject();
+        let running = &mut self.replica_ops[id];
+        let subject = running.message_tag();
         let key = subject.key;
-        let coordinator = running.exchange.coordinator;
-        let invoked = match running.requester {
-            Requester::Write(op) if !running.is_answered => Some(self.operations.get(op).invoked),
+        let coordinator = running.replica_op.coordinator;
+        let started_at = match running.requester {
+            Requester::Write(op) if !running.has_result => Some(self.operations.get(op).started_at),
             _ => None,
         };
 
@@ -115,9 +120,9 @@ impl ReplicaHandler<'_, '_> {
         } else {
             // A client that has given up cannot rely on any order.
             self.group
-                .next_version(running, value, invoked.unwrap_or(Time::MIN), now)
+                .next_version(running, value, started_at.unwrap_or(Time::MIN), now)
         };
-        running.exchange.version = version;
+        running.replica_op.version = version;
 
         if !version.is_absent()
             && let Some(ttl) = value_ttl(self.context.trial.case, running, value)
@@ -130,7 +135,7 @@ impl ReplicaHandler<'_, '_> {
             version,
             stream: running.rng_stream,
             from: running.from,
-            began: invoked.unwrap_or(now),
+            started_at: started_at.unwrap_or(now),
         };
         self.effects.emit(Effect::Issued(
             subject.namespace,
@@ -138,7 +143,7 @@ impl ReplicaHandler<'_, '_> {
             running.tags.clone(),
         ));
         self.context
-            .note(subject.namespace, key, || StepKind::Issued {
+            .record_step(subject.namespace, key, || StepKind::Issued {
                 trace_id: subject.trace_id(),
                 at: coordinator,
                 version,
@@ -148,11 +153,11 @@ impl ReplicaHandler<'_, '_> {
 
 /// How long a written value lives from its acceptance on: what its request says, or else a draw for
 /// its population. `None` if it doesn't expire.
-fn value_ttl(case: &Case, write: &RunningExchange, value: NewValue) -> Option<Duration> {
+fn value_ttl(case: &Case, write: &RunningReplicaOp, value: NewValue) -> Option<Duration> {
     if let Some(ttl) = write.tags.as_ref().and_then(|tags| tags.ttls.value) {
         return Some(ttl);
     }
 
-    let ttls = case.populations[value.by].expires.as_ref()?;
-    Some(ttls.first_of(Purpose::Expiry.of(write.rng_stream)))
+    let ttls = case.client_groups[value.writer].expires.as_ref()?;
+    Some(ttls.sample_once(StreamLabel::Expiry.stream(write.rng_stream)))
 }

@@ -2,7 +2,7 @@
 
 use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
 use edgelag_model::replication::{
-    Applied, Coupling, ExchangeKind, LogTarget, Message, Participant,
+    AppliedVersion, Coupling, LogTarget, Message, Participant, ReplicaOpKind,
 };
 
 use super::ReplicaHandler;
@@ -10,11 +10,11 @@ use crate::context::Context;
 use crate::event::Event;
 use crate::group::ReplicaGroup;
 use crate::group::version_waiters::VersionWaiter;
-use crate::hold::{ExchangeId, Hold};
+use crate::hold::{Hold, ReplicaOpId};
 
 /// What a replica must have before an exchange continues. It is fixed when the wait begins.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Awaited {
+pub(super) enum WaitCondition {
     Log(LogTarget),
     /// This version of the exchange's key or a newer one.
     Version(Version),
@@ -24,29 +24,34 @@ pub(super) enum Awaited {
 
 impl ReplicaHandler<'_, '_> {
     /// Delivers [`Message::CaughtUp`] to a replica as soon as it has what an exchange awaits.
-    pub(super) fn wait_at(&mut self, id: ExchangeId, replica: ReplicaIx, awaited: Awaited) {
-        let running = &mut self.exchanges[id];
+    pub(super) fn wait_at(
+        &mut self,
+        id: ReplicaOpId,
+        replica: ReplicaIx,
+        condition: WaitCondition,
+    ) {
+        let running = &mut self.replica_ops[id];
 
         let hold = running.holds.acquire(id);
-        let key = running.exchange.key;
+        let key = running.replica_op.key;
         if self
             .group
-            .has_awaited(replica, key, awaited, self.context.now())
+            .satisfies_wait(replica, key, condition, self.context.now())
         {
             self.wake(hold, replica);
             return;
         }
 
         running.waiting_since.get_or_insert(self.context.now());
-        match awaited {
-            Awaited::Log(target) => self.group.log_waiters.insert(replica, target, hold),
-            Awaited::Version(version) | Awaited::VersionOfTerm(version) => {
-                let ends_with_term = matches!(awaited, Awaited::VersionOfTerm(_));
+        match condition {
+            WaitCondition::Log(target) => self.group.log_waiters.insert(replica, target, hold),
+            WaitCondition::Version(version) | WaitCondition::VersionOfTerm(version) => {
+                let ends_with_term = matches!(condition, WaitCondition::VersionOfTerm(_));
                 let waiter = VersionWaiter {
                     replica,
                     version,
                     read: hold,
-                    term: ends_with_term.then(|| self.group.term_of(replica)),
+                    term: ends_with_term.then(|| self.group.replica_term(replica)),
                 };
                 self.group.version_waiters.insert(key, waiter);
             }
@@ -55,7 +60,7 @@ impl ReplicaHandler<'_, '_> {
 
     /// Wakes the exchanges that have waited for a write which a replica has now applied.
     #[inline]
-    pub(super) fn wake_after(&mut self, applied: &Applied) {
+    pub(super) fn wake_after(&mut self, applied: &AppliedVersion) {
         self.wake_log_waiters(applied.replica);
 
         for read in self
@@ -81,17 +86,19 @@ impl ReplicaHandler<'_, '_> {
 
         // What a leader without a disk lacks is decided only when it has been rebuilt or replaced.
         if self.group.membership[leader].is_up() {
-            self.group.replicas.continue_log_at(leader);
+            self.group.replicas.set_log_leader(leader);
         }
 
         let now = self.context.now();
         for replica in self.group.placement.replicas() {
-            let followed = self.group.leader_for(self.group.placement.at[replica]);
-            let has_contact =
-                self.group
-                    .hears_from(self.context, followed.unwrap_or(leader), replica);
+            let local_leader = self.group.leader_for(self.group.placement.at[replica]);
+            let has_contact = self.group.receives_heartbeats(
+                self.context,
+                local_leader.unwrap_or(leader),
+                replica,
+            );
             self.group.replicas.set_contact(replica, has_contact, now);
-            self.release_writes(replica);
+            self.release_throttled_writes(replica);
             self.wake_log_waiters(replica);
         }
     }
@@ -99,34 +106,34 @@ impl ReplicaHandler<'_, '_> {
     /// Wakes the reads that wait for a version which will never come.
     fn release_version_waiters(&mut self) {
         let mut waiters = std::mem::take(&mut self.group.version_waiters);
-        let outlived = waiters.take_outlived(|key, waiter| match waiter.term {
-            Some(term) => term != self.group.term_of(waiter.replica),
+        let stranded_waiters = waiters.take_if(|key, waiter| match waiter.term {
+            Some(term) => term != self.group.replica_term(waiter.replica),
             None => self.group.is_lost_for(waiter.replica, key, waiter.version),
         });
         self.group.version_waiters = waiters;
 
-        for waiter in outlived {
+        for waiter in stranded_waiters {
             self.wake(waiter.read, waiter.replica);
         }
     }
 
     /// Wakes the throttled writes that wait for a replica on which their primary no longer counts.
-    fn release_writes(&mut self, replica: ReplicaIx) {
+    fn release_throttled_writes(&mut self, replica: ReplicaIx) {
         if self.group.spec.policy.coupling() != Some(Coupling::Waits) {
             return;
         }
 
         let released = self.group.log_waiters.take_if(replica, |hold| {
-            let exchange = &self.exchanges[hold.id()].exchange;
-            exchange.kind == ExchangeKind::Write
+            let replica_op = &self.replica_ops[hold.id()].replica_op;
+            replica_op.kind == ReplicaOpKind::Write
                 && !self
                     .group
                     .placement
-                    .counts_on(exchange.coordinator, replica)
+                    .is_active_follower(replica_op.coordinator, replica)
         });
         for hold in released {
             // The awaited replica would not respond.
-            let coordinator = self.exchanges[hold.id()].exchange.coordinator;
+            let coordinator = self.replica_ops[hold.id()].replica_op.coordinator;
             let primary = self.group.leader_for(coordinator);
             self.wake(hold, primary.unwrap_or(replica));
         }
@@ -138,35 +145,35 @@ impl ReplicaHandler<'_, '_> {
             return;
         };
 
-        for exchange in self.group.log_waiters.take_ready(replica, log) {
-            self.wake(exchange, replica);
+        for hold in self.group.log_waiters.take_ready(replica, log) {
+            self.wake(hold, replica);
         }
     }
 
     /// Notifies a replica that it has what an exchange awaits, after the events that are already
     /// due at this instant.
     fn wake(&mut self, hold: Hold, replica: ReplicaIx) {
-        let priority = self.exchanges[hold.id()].priority();
+        let priority = self.replica_ops[hold.id()].priority();
         let event = Event::AtMember(hold, Participant::Replica(replica), Message::CaughtUp);
-        self.context.after(Duration::ZERO, priority, event);
+        self.context.schedule_after(Duration::ZERO, priority, event);
     }
 }
 
 impl ReplicaGroup<'_> {
     /// Whether a replica has what an exchange of `key` awaits.
-    pub(super) fn has_awaited(
+    pub(super) fn satisfies_wait(
         &self,
         replica: ReplicaIx,
         key: KeyId,
-        awaited: Awaited,
+        condition: WaitCondition,
         now: Time,
     ) -> bool {
         let replicas = &self.replicas;
-        match awaited {
-            Awaited::Log(target) => replicas
+        match condition {
+            WaitCondition::Log(target) => replicas
                 .log()
                 .is_none_or(|log| log.has_reached(replica, target)),
-            Awaited::Version(version) | Awaited::VersionOfTerm(version) => {
+            WaitCondition::Version(version) | WaitCondition::VersionOfTerm(version) => {
                 replicas.covers(replicas.version_at(replica, key, now), version)
                     || self.is_lost_for(replica, key, version)
             }
@@ -178,12 +185,17 @@ impl ReplicaGroup<'_> {
     fn is_lost_for(&self, replica: ReplicaIx, key: KeyId, version: Version) -> bool {
         self.commits.lost_writes.contains(key, version)
             && self.leader().is_some()
-            && self.term_of(replica) == self.terms.current()
+            && self.replica_term(replica) == self.terms.current()
     }
 
     /// Whether heartbeats of the leader reach a replica. Those of a leader without a majority prove
     /// nothing, not even to itself.
-    fn hears_from(&self, context: &Context, leader: ReplicaIx, replica: ReplicaIx) -> bool {
+    fn receives_heartbeats(
+        &self,
+        context: &Context,
+        leader: ReplicaIx,
+        replica: ReplicaIx,
+    ) -> bool {
         let membership = &self.membership;
         let are_up = membership[leader].is_up() && membership[replica].is_up();
         if !are_up || membership.leadership.without_majority_since().is_some() {
@@ -196,7 +208,7 @@ impl ReplicaGroup<'_> {
         let from = self.placement.at[leader];
         let to = self.placement.at[replica];
         let is_silent = self.keeps_connections()
-            && faults.remaining_silence(from, to, context.now()) > Duration::ZERO;
+            && faults.remaining_stall(from, to, context.now()) > Duration::ZERO;
         replica == leader || !(faults.is_partitioned(from, to) || is_silent)
     }
 }

@@ -1,7 +1,7 @@
 //! Egress: the link of a location sends one value after another.
 
 use edgelag_base::{Duration, Failure, LocationIx, Time};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 
 use crate::context::Context;
 use crate::counters::{Segmented, weighted};
@@ -9,7 +9,7 @@ use crate::faults::Dropped;
 use crate::message::Endpoints;
 use crate::requests::{Phase, Response, SentValue};
 use crate::server::station::Stations;
-use crate::trial::sample::Copies;
+use crate::trial::sample::SampleWeightKey;
 
 /// The sender of a value goes down before its link has sent it.
 struct SenderDown {
@@ -31,7 +31,7 @@ impl Stations<'_> {
         Endpoints { from, to }: Endpoints,
         value: SentValue,
     ) -> Result<Duration, Dropped> {
-        if from == to || !self.exist() {
+        if from == to || !self.is_enabled() {
             return Ok(Duration::ZERO);
         }
         self.transfer(context, from, value)
@@ -73,7 +73,7 @@ impl Stations<'_> {
         let case = context.trial.case;
         let now = context.now();
         let bytes = context.trial.sizes[value.namespace].get(value.key);
-        let copies = Copies {
+        let weight_key = SampleWeightKey {
             namespace: value.namespace,
             key: value.key,
             thinning: value.thinning.into(),
@@ -83,22 +83,22 @@ impl Stations<'_> {
                 context.trial,
                 now,
                 bandwidth.transmission_time(bytes),
-                copies,
+                weight_key,
             );
 
             if let Some(faults) = &context.faults
-                && let Some(at) = faults.goes_down(from, now)
-                && at < link.free
+                && let Some(at) = faults.next_outage(from, now)
+                && at < link.busy_until
             {
                 return Err(SenderDown { at });
             }
         }
 
         if (case.warmup..case.duration).contains(&now) {
-            let sent = weighted(bytes.as_u64(), copies.weight(context.trial, now));
-            link.egress.record(now, |egress| *egress += sent);
+            let weighted_bytes = weighted(bytes.as_u64(), weight_key.weight(context.trial, now));
+            link.egress.record(now, |egress| *egress += weighted_bytes);
         }
-        Ok(link.free.max(now).since(now))
+        Ok(link.busy_until.max(now).since(now))
     }
 
     /// Sends the result of a read to the client. Returns the delay of the response, increased by
@@ -113,23 +113,19 @@ impl Stations<'_> {
         delay: Option<Duration>,
     ) -> Option<Duration> {
         let operation = &response.operation;
-        let has_value = operation.phase == Phase::Reading && response.snapshot.failure.is_none();
+        let has_value = operation.phase == Phase::Reading && response.result.failure.is_none();
         if !has_value {
             return delay;
         }
 
         let value = SentValue {
             thinning,
-            ..SentValue::new(
-                operation.namespace,
-                operation.key,
-                response.snapshot.version,
-            )
+            ..SentValue::new(operation.namespace, operation.key, response.result.version)
         };
         let transfer = match self.transfer(context, from, value) {
             Ok(transfer) => transfer,
             Err(SenderDown { at }) => {
-                response.snapshot = Snapshot::failed(Failure::Unavailable, at);
+                response.result = ReadResponse::failed(Failure::Unavailable, at);
                 at.since(context.now())
             }
         };

@@ -6,11 +6,11 @@ use edgelag_model::case::{QueueRules, Resource};
 use crate::counters::Segmented;
 use crate::server::sampled_queue::{SampledQueue, Service};
 use crate::trial::Trial;
-use crate::trial::sample::Copies;
+use crate::trial::sample::SampleWeightKey;
 
 pub(super) struct Link<'a> {
     /// When it finishes sending the last value that it accepted.
-    pub(super) free: Time,
+    pub(super) busy_until: Time,
     /// Bytes sent in the measured time.
     pub(super) egress: Segmented<u128>,
     /// `None` unless the trial is sampled and the bandwidth is limited.
@@ -26,32 +26,38 @@ impl<'a> Link<'a> {
     ) -> Link<'a> {
         let rules = trial.case.bandwidth(at).and(rules);
         Link {
-            free: Time::MIN,
+            busy_until: Time::MIN,
             egress: Segmented::new(0, &trial.grid),
             sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Link(at))),
         }
     }
 
     /// Accepts a value that takes this long to transmit.
-    pub(super) fn enqueue(&mut self, trial: &Trial, now: Time, time: Duration, copies: Copies) {
+    pub(super) fn enqueue(
+        &mut self,
+        trial: &Trial,
+        now: Time,
+        transmission_time: Duration,
+        weight_key: SampleWeightKey,
+    ) {
         let start = if let Some(queue) = &mut self.sampled {
             // Sizes within a factor of √2 share a class.
-            let class = (u128::from(time.as_nanos()).pow(2) + 1).ilog2() as usize;
+            let class = (u128::from(transmission_time.as_nanos()).pow(2) + 1).ilog2() as usize;
             let service = Service {
                 class,
                 is_write: false,
-                mean: time.as_secs_f64(),
+                mean: transmission_time.as_secs_f64(),
                 times: None,
             };
             now + queue
-                .admit(now, service, copies, None)
+                .admit(now, service, weight_key, None)
                 .unwrap_or_default()
                 .wait
-        } else if now < trial.case.queues_begin {
+        } else if now < trial.case.queues_start_at {
             now
         } else {
-            self.free.max(now)
+            self.busy_until.max(now)
         };
-        self.free = start + time;
+        self.busy_until = start + transmission_time;
     }
 }

@@ -9,12 +9,12 @@ use edgelag_model::case::{QueueRules, Resource};
 use edgelag_model::station::{Balance, ServerRole, ServiceKind, StationSpec};
 
 use crate::context::Context;
-use crate::counters::{LoadWeight, Segmented, StationTally};
+use crate::counters::{LoadWeight, Segmented, StationCounters};
 use crate::event::{Event, JobId};
 use crate::server::sampled_queue::{QuorumWaits, SampledQueue, Service};
 use crate::server::task::{Job, ReplicaJob, Submission, Task};
 use crate::trial::Trial;
-use crate::trial::sample::Copies;
+use crate::trial::sample::SampleWeightKey;
 
 pub(super) struct Station<'a> {
     trial: &'a Trial<'a>,
@@ -27,38 +27,38 @@ pub(super) struct Station<'a> {
     /// The number of waiting requests across all machines.
     pub(super) waiting: u64,
     in_service: Slab<InService>,
-    tally: Segmented<StationTally>,
+    counters: Segmented<StationCounters>,
 }
 
 struct Machine {
     busy: u32,
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<QueuedTask>,
     /// Work that runs only while no request waits. It takes no queue slot.
     background: VecDeque<(Task, Job)>,
-    queue_changed: Time,
+    queue_changed_at: Time,
 }
 
 /// Whether a task competes for a server, or runs only in spare capacity.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Lane {
+enum TaskClass {
     Foreground,
     Background,
 }
 
-struct Waiting {
+struct QueuedTask {
     job: Job,
     task: Task,
-    arrived: Time,
+    arrived_at: Time,
 }
 
 struct InService {
     /// `None` if a crash aborted it.
     job: Option<Job>,
     /// A sampled request knows its wait in advance, so it's scheduled before its service begins.
-    scheduled: Time,
-    begins: Time,
-    lane: Lane,
-    copies: Copies,
+    scheduled_at: Time,
+    starts_at: Time,
+    class: TaskClass,
+    weight_key: SampleWeightKey,
 }
 
 impl<'a> Station<'a> {
@@ -70,27 +70,27 @@ impl<'a> Station<'a> {
     ) -> Station<'a> {
         let spec = &trial.case.stations[index];
         let rules = spec.concurrency.and(rules);
-        let machines = if rules.is_some() {
+        let machine_count = if rules.is_some() {
             1
         } else {
             spec.sharding.machines
         };
-        let idle = |_| Machine {
+        let idle_machine = |_| Machine {
             busy: 0,
             waiting: VecDeque::new(),
             background: VecDeque::new(),
-            queue_changed: Time::MIN,
+            queue_changed_at: Time::MIN,
         };
 
         Station {
             trial,
             index,
             spec,
-            machines: (0..machines).map(idle).collect(),
+            machines: (0..machine_count).map(idle_machine).collect(),
             sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Servers(index))),
             waiting: 0,
             in_service: Slab::new(),
-            tally: StationTally::empty(trial.case, &trial.grid),
+            counters: StationCounters::empty(trial.case, &trial.grid),
         }
     }
 
@@ -105,29 +105,29 @@ impl<'a> Station<'a> {
         self.count_demand(context, task);
 
         if let Some(queue) = &mut self.sampled {
-            let policy = &self.trial.case.namespaces[task.copies.namespace].policy;
+            let policy = &self.trial.case.namespaces[task.weight_key.namespace].policy;
             let is_in_quorum =
                 policy.may_await_quorum() && ServerRole::Replicas.kinds().contains(&task.work);
             let Some(admission) = queue.admit(
                 now,
                 service(self.spec, task.work),
-                task.copies,
+                task.weight_key,
                 is_in_quorum.then_some(peers),
             ) else {
                 return self.reject(now, task);
             };
-            let begins = now + admission.wait;
-            self.tally
-                .count_queue_length(now..begins, admission.queue_length);
-            self.count_wait(now, begins, task.copies);
-            self.begin_service(context, task, job(), Lane::Foreground, begins);
+            let starts_at = now + admission.wait;
+            self.counters
+                .count_queue_length(now..starts_at, admission.queue_length);
+            self.count_wait(now, starts_at, task.weight_key);
+            self.start_service(context, task, job(), TaskClass::Foreground, starts_at);
             return Submission::Accepted;
         }
 
-        let machine = self.machine_of(task.copies.key);
-        if self.has_free_server(machine) || now < self.trial.case.queues_begin {
-            self.count_wait(now, now, task.copies);
-            self.begin_service(context, task, job(), Lane::Foreground, now);
+        let machine = self.machine_for(task.weight_key.key);
+        if self.has_free_server(machine) || now < self.trial.case.queues_start_at {
+            self.count_wait(now, now, task.weight_key);
+            self.start_service(context, task, job(), TaskClass::Foreground, now);
             return Submission::Accepted;
         }
         if self
@@ -139,10 +139,10 @@ impl<'a> Station<'a> {
         }
 
         self.count_queue(machine, now);
-        self.machines[machine].waiting.push_back(Waiting {
+        self.machines[machine].waiting.push_back(QueuedTask {
             task,
             job: job(),
-            arrived: now,
+            arrived_at: now,
         });
         self.waiting += 1;
         Submission::Accepted
@@ -154,13 +154,13 @@ impl<'a> Station<'a> {
             self.count_demand(context, task);
         }
 
-        let machine = self.machine_of(task.copies.key);
+        let machine = self.machine_for(task.weight_key.key);
         self.machines[machine].background.push_back((task, job));
         self.serve_background(context, machine);
     }
 
     pub(super) fn has_background_work(&self, key: KeyId) -> bool {
-        !self.machines[self.machine_of(key)].background.is_empty()
+        !self.machines[self.machine_for(key)].background.is_empty()
     }
 
     /// Ends a service and starts the next one. Returns its job, unless that was aborted.
@@ -168,18 +168,18 @@ impl<'a> Station<'a> {
         let mut service = self.in_service.remove(id.0 as usize);
         let job = service.job.take()?;
         self.release_server(&service, context.now());
-        self.serve_waiting(context, self.machine_of(service.copies.key));
+        self.serve_waiting(context, self.machine_for(service.weight_key.key));
         Some(job)
     }
 
     /// Removes and returns the jobs that a crash destroys, starting with those in service.
     pub(super) fn crash(&mut self, now: Time, caches_only: bool) -> Vec<Job> {
-        let mut lost = Vec::new();
+        let mut lost_jobs = Vec::new();
         let mut in_service = std::mem::take(&mut self.in_service);
         for (_, service) in &mut in_service {
             if let Some(job) = service.job.take_if(|job| job.is_lost_in_crash(caches_only)) {
                 self.release_server(service, now);
-                lost.push(job);
+                lost_jobs.push(job);
             }
         }
         self.in_service = in_service;
@@ -190,23 +190,23 @@ impl<'a> Station<'a> {
             for waiting in std::mem::take(&mut machine.waiting) {
                 if waiting.job.is_lost_in_crash(caches_only) {
                     self.waiting -= 1;
-                    lost.push(waiting.job);
+                    lost_jobs.push(waiting.job);
                 } else {
                     machine.waiting.push_back(waiting);
                 }
             }
             if !caches_only {
-                lost.extend(machine.background.drain(..).map(|(_, job)| job));
+                lost_jobs.extend(machine.background.drain(..).map(|(_, job)| job));
             }
         }
 
         if let Some(queue) = &mut self.sampled
             && self.machines[0].busy == 0
-            && (!caches_only || !lost.is_empty())
+            && (!caches_only || !lost_jobs.is_empty())
         {
             queue.clear();
         }
-        lost
+        lost_jobs
     }
 
     /// Lets waiting tasks use the servers that a crash has freed.
@@ -216,15 +216,15 @@ impl<'a> Station<'a> {
         }
     }
 
-    pub(super) fn into_tally(mut self) -> Segmented<StationTally> {
-        self.tally.keep_busiest_machines();
-        self.tally
+    pub(super) fn into_counters(mut self) -> Segmented<StationCounters> {
+        self.counters.keep_busiest_machines();
+        self.counters
     }
 
-    fn machine_of(&self, key: KeyId) -> usize {
+    fn machine_for(&self, key: KeyId) -> usize {
         match self.sampled {
             Some(_) => 0,
-            None => self.spec.sharding.machine_of(key) as usize,
+            None => self.spec.sharding.machine_for(key) as usize,
         }
     }
 
@@ -238,11 +238,15 @@ impl<'a> Station<'a> {
         let now = context.now();
         self.count_queue(machine, now);
         while self.has_free_server(machine)
-            && let Some(Waiting { task, job, arrived }) = self.machines[machine].waiting.pop_front()
+            && let Some(QueuedTask {
+                task,
+                job,
+                arrived_at,
+            }) = self.machines[machine].waiting.pop_front()
         {
             self.waiting -= 1;
-            self.count_wait(arrived, now, task.copies);
-            self.begin_service(context, task, job, Lane::Foreground, now);
+            self.count_wait(arrived_at, now, task.weight_key);
+            self.start_service(context, task, job, TaskClass::Foreground, now);
         }
         self.serve_background(context, machine);
     }
@@ -253,7 +257,7 @@ impl<'a> Station<'a> {
             while self.has_free_server(machine)
                 && let Some((task, job)) = self.machines[machine].background.pop_front()
             {
-                self.begin_service(context, task, job, Lane::Background, now);
+                self.start_service(context, task, job, TaskClass::Background, now);
             }
             return;
         };
@@ -264,44 +268,44 @@ impl<'a> Station<'a> {
         {
             let write = service(self.spec, task.work);
             queue.background = Some(write);
-            let ends = now + queue.background_time(now, write, task.copies);
-            let begins = ends.earlier_by(self.service_time(context, task));
-            self.begin_service(context, task, job, Lane::Background, begins);
+            let ends_at = now + queue.background_time(now, write, task.weight_key);
+            let starts_at = ends_at.earlier_by(self.service_time(context, task));
+            self.start_service(context, task, job, TaskClass::Background, starts_at);
         }
     }
 
     /// Gives a task a server at `begins`. Faults that start later don't change its service time.
-    fn begin_service(
+    fn start_service(
         &mut self,
         context: &mut Context,
         task: Task,
         job: Job,
-        lane: Lane,
-        begins: Time,
+        class: TaskClass,
+        starts_at: Time,
     ) {
-        let machine = self.machine_of(task.copies.key);
+        let machine = self.machine_for(task.weight_key.key);
         self.machines[machine].busy += 1;
 
         let slot = self.in_service.insert(InService {
             job: Some(job),
-            scheduled: context.now(),
-            begins,
-            lane,
-            copies: task.copies,
+            scheduled_at: context.now(),
+            starts_at,
+            class,
+            weight_key: task.weight_key,
         });
-        let ends = begins + self.service_time(context, task);
-        context.at(
-            ends,
+        let ends_at = starts_at + self.service_time(context, task);
+        context.schedule_at(
+            ends_at,
             task.priority,
             Event::ServiceDone(self.index, JobId(slot as u32)),
         );
     }
 
     fn release_server(&mut self, service: &InService, now: Time) {
-        let machine = self.machine_of(service.copies.key);
+        let machine = self.machine_for(service.weight_key.key);
         self.machines[machine].busy -= 1;
         if let Some(queue) = &mut self.sampled
-            && service.lane == Lane::Background
+            && service.class == TaskClass::Background
         {
             queue.background = None;
         }
@@ -311,10 +315,11 @@ impl<'a> Station<'a> {
     /// Draws a task's service time, including any current slowdown. Repeated calls draw the same
     /// time.
     fn service_time(&self, context: &Context, task: Task) -> Duration {
-        let distribution = self.spec.service.of(task.work);
-        let duration = distribution.map_or(Duration::ZERO, |time| time.first_of(task.rng_stream));
+        let distribution = self.spec.service.get(task.work);
+        let duration =
+            distribution.map_or(Duration::ZERO, |time| time.sample_once(task.rng_stream));
         match &context.faults {
-            Some(faults) => faults.slowed_service(self.spec.at, duration),
+            Some(faults) => faults.scale_service_time(self.spec.at, duration),
             None => duration,
         }
     }
@@ -323,23 +328,30 @@ impl<'a> Station<'a> {
 /// Measurements.
 impl Station<'_> {
     fn reject(&mut self, now: Time, task: Task) -> Submission {
-        self.tally
-            .count_refusal(now, task.copies.weight(self.trial, now));
+        self.counters
+            .count_rejection(now, task.weight_key.weight(self.trial, now));
         Submission::Rejected
     }
 
     #[inline]
-    fn count_wait(&mut self, arrived: Time, starts: Time, copies: Copies) {
-        self.tally
-            .count_wait(arrived, starts, copies.weight(self.trial, arrived));
+    fn count_wait(&mut self, arrived_at: Time, starts_at: Time, weight_key: SampleWeightKey) {
+        self.counters.count_wait(
+            arrived_at,
+            starts_at,
+            weight_key.weight(self.trial, arrived_at),
+        );
     }
 
     /// Counts an arriving request toward the demand, whether or not it's ever served.
     fn count_demand(&mut self, context: &Context, task: Task) {
         if self.spec.concurrency.is_some() {
             let now = context.now();
-            let weight = self.stratum_weight(task.copies, now, task.copies.weight(self.trial, now));
-            self.tally
+            let weight = self.stratum_weight(
+                task.weight_key,
+                now,
+                task.weight_key.weight(self.trial, now),
+            );
+            self.counters
                 .count_demand(now..now + self.service_time(context, task), weight);
         }
     }
@@ -347,30 +359,32 @@ impl Station<'_> {
     #[inline]
     fn count_service(&mut self, service: &InService, now: Time) {
         let &InService {
-            scheduled,
-            begins,
-            lane,
-            copies,
+            scheduled_at,
+            starts_at,
+            class,
+            weight_key,
             ..
         } = service;
-        let requests = copies.weight(self.trial, scheduled);
-        let weight = self.stratum_weight(copies, scheduled, requests);
-        let at_once = copies.at_once(self.trial, scheduled);
-        let simultaneous = self.stratum_weight(copies, scheduled, at_once).factor;
+        let requests = weight_key.weight(self.trial, scheduled_at);
+        let weight = self.stratum_weight(weight_key, scheduled_at, requests);
+        let batch_size = weight_key.concurrent_weight(self.trial, scheduled_at);
+        let simultaneous = self
+            .stratum_weight(weight_key, scheduled_at, batch_size)
+            .factor;
 
         // A window's work belongs to its own period, even if a backlog delays it into the next one.
-        let times = if requests > at_once {
-            scheduled..scheduled + now.since(begins)
+        let times = if requests > batch_size {
+            scheduled_at..scheduled_at + now.since(starts_at)
         } else {
-            begins..now
+            starts_at..now
         };
-        self.tally
-            .count_service(times, weight, simultaneous, lane == Lane::Background);
+        self.counters
+            .count_service(times, weight, simultaneous, class == TaskClass::Background);
 
-        if scheduled < begins && lane == Lane::Foreground {
-            let machine = self.spec.sharding.machine_of(copies.key);
-            self.tally.count_queued(
-                scheduled..begins.min(now),
+        if scheduled_at < starts_at && class == TaskClass::Foreground {
+            let machine = self.spec.sharding.machine_for(weight_key.key);
+            self.counters.count_queued(
+                scheduled_at..starts_at.min(now),
                 self.machine_weight(machine, requests),
             );
         }
@@ -379,11 +393,11 @@ impl Station<'_> {
     /// Counts a queue's length up to now. Call this before changing the queue.
     #[inline]
     fn count_queue(&mut self, machine: usize, now: Time) {
-        let since = std::mem::replace(&mut self.machines[machine].queue_changed, now);
+        let since = std::mem::replace(&mut self.machines[machine].queue_changed_at, now);
         let length = self.machines[machine].waiting.len() as u64;
         if length > 0 {
-            self.tally.count_queue_length(since..now, length);
-            self.tally
+            self.counters.count_queue_length(since..now, length);
+            self.counters
                 .count_queued(since..now, self.machine_weight(machine as u32, length));
         }
     }
@@ -404,13 +418,13 @@ impl Station<'_> {
     /// Like [`Station::machine_weight`], but spreads a sampled request over all machines of its
     /// stratum, which has less variance.
     #[inline]
-    fn stratum_weight(&self, copies: Copies, at: Time, requests: u64) -> LoadWeight {
+    fn stratum_weight(&self, weight_key: SampleWeightKey, at: Time, requests: u64) -> LoadWeight {
         let sharding = self.spec.sharding;
         if self.sampled.is_none() || sharding.balance == Balance::Even {
-            return self.machine_weight(sharding.machine_of(copies.key), requests);
+            return self.machine_weight(sharding.machine_for(weight_key.key), requests);
         }
 
-        let relative_load = sharding.relative_load(&copies.stratum(self.trial, at), &(0..1));
+        let relative_load = sharding.relative_load(&weight_key.stratum(self.trial, at), &(0..1));
         LoadWeight {
             factor: (requests as f64 * relative_load).round() as u64,
             machine: None,
@@ -423,6 +437,6 @@ fn service(spec: &StationSpec, kind: ServiceKind) -> Service<'_> {
         class: kind as usize,
         is_write: kind == ServiceKind::ReplicaWrite,
         mean: spec.mean_service[kind as usize].unwrap_or(0.0),
-        times: spec.service.of(kind),
+        times: spec.service.get(kind),
     }
 }

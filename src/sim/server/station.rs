@@ -3,17 +3,17 @@
 use std::cmp::Reverse;
 
 use edgelag_base::{KeyId, LocationIx, StationIx, Time};
-use edgelag_model::case::{QueueModel, QueueRules, Resource, UnknownQueue};
+use edgelag_model::case::{QueueModel, QueueRules, Resource, UnmodeledQueue};
 
 use crate::context::Context;
-use crate::counters::{NamespaceTally, Segmented, StationTally};
+use crate::counters::{NamespaceCounters, Segmented, StationCounters};
 use crate::event::JobId;
 use crate::server::link::Link;
 use crate::server::pool::Station;
 use crate::server::sampled_queue::{QuorumWaits, SampledQueue};
 use crate::server::task::{Job, Submission, Task};
 use crate::trial::Trial;
-use crate::trial_error::{Excess, TrialError};
+use crate::trial_error::{ExceededLimit, TrialError};
 
 /// All stations, and the links of all locations.
 #[derive(Default)]
@@ -52,7 +52,7 @@ impl<'a> Stations<'a> {
 
     /// Whether there are any stations or limited links.
     #[inline]
-    pub(crate) fn exist(&self) -> bool {
+    pub(crate) fn is_enabled(&self) -> bool {
         !self.links.is_empty()
     }
 
@@ -66,7 +66,7 @@ impl<'a> Stations<'a> {
         job: impl FnOnce() -> Job,
     ) -> Submission {
         match station {
-            Some(station) if self.exist() => self.serve_or_queue(context, station, task, job),
+            Some(station) if self.is_enabled() => self.serve_or_queue(context, station, task, job),
             _ => Submission::Immediate,
         }
     }
@@ -145,7 +145,7 @@ impl<'a> Stations<'a> {
     /// caches.
     pub(crate) fn abort_jobs(&mut self, at: LocationIx, now: Time, caches_only: bool) -> Vec<Job> {
         if !caches_only && let Some(link) = self.links.get_mut(at.index()) {
-            link.free = now;
+            link.busy_until = now;
         }
 
         let mut aborted = Vec::new();
@@ -167,20 +167,20 @@ impl<'a> Stations<'a> {
     fn describe_overflow(&self, context: &Context) -> Option<TrialError> {
         let trial = context.trial;
         let longest = self.all.iter().max_by_key(|station| station.waiting)?;
-        Some(trial.overrun(Excess::Waiting {
+        Some(trial.overrun(ExceededLimit::Waiting {
             at: context.now(),
-            most: trial.case.limits.waiting,
+            limit: trial.case.limits.waiting,
             station: trial.case.station_name(longest.index),
         }))
     }
 
     /// Checks the loads that a sample measured against the allow-list, and returns the failing queue
     /// that affects the most metrics.
-    pub(crate) fn unknown_queue(
+    pub(crate) fn unmodeled_queue(
         &self,
         trial: &Trial,
-        namespaces: &[Segmented<NamespaceTally>],
-    ) -> Option<UnknownQueue> {
+        namespaces: &[Segmented<NamespaceCounters>],
+    ) -> Option<UnmodeledQueue> {
         trial.sample.as_ref()?;
         let case = trial.case;
         let load = |resource| match resource {
@@ -197,19 +197,19 @@ impl<'a> Stations<'a> {
         };
 
         let rules = QueueRules::new(case);
-        let unknown = case.resources().into_iter().filter_map(|resource| {
+        let unmodeled_queues = case.resources().into_iter().filter_map(|resource| {
             let load = load(resource)?;
             match rules.model(resource, load) {
-                QueueModel::Unknown(queue) => Some(queue),
+                QueueModel::Unmodeled(queue) => Some(queue),
                 QueueModel::Busy => case.hedge_storm(resource, load),
-                QueueModel::Quiet => None,
+                QueueModel::Uncontended => None,
             }
         });
-        unknown.min_by_key(|queue| Reverse(queue.reach))
+        unmodeled_queues.min_by_key(|queue| Reverse(queue.reach))
     }
 
     /// The measurements of each station.
-    pub(crate) fn into_tallies(self) -> Vec<Segmented<StationTally>> {
-        self.all.into_iter().map(Station::into_tally).collect()
+    pub(crate) fn into_counters(self) -> Vec<Segmented<StationCounters>> {
+        self.all.into_iter().map(Station::into_counters).collect()
     }
 }

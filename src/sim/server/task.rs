@@ -1,7 +1,7 @@
 //! The work that stations do, and what happens when it's done.
 
 use edgelag_base::{NamespaceIx, RngStream};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::replication::{Message, Participant};
 use edgelag_model::station::ServiceKind;
 
@@ -11,7 +11,7 @@ use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::Hold;
 use crate::oracle::ResponseSource;
-use crate::trial::sample::Copies;
+use crate::trial::sample::SampleWeightKey;
 
 /// A request that needs a server.
 #[derive(Clone, Copy, Debug)]
@@ -22,7 +22,7 @@ pub(crate) struct Task {
     /// The priority of the event that ends the service.
     pub(crate) priority: Priority,
 
-    pub(crate) copies: Copies,
+    pub(crate) weight_key: SampleWeightKey,
 }
 
 /// What happens when a server has finished a task.
@@ -35,9 +35,9 @@ pub(crate) enum Job {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CacheJob {
     /// A cache serves a hit.
-    Hit(Waiter, Snapshot, ResponseSource),
+    Hit(Waiter, ReadResponse, ResponseSource),
     /// A cache stores the result of a fetch.
-    Fill(FetchId, Snapshot),
+    Fill(FetchId, ReadResponse),
 }
 
 #[derive(Debug)]

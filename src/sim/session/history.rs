@@ -45,7 +45,7 @@ pub struct Record {
     /// Whether the operation, or the update that it belongs to, began after the warm-up.
     pub measured: bool,
     /// When the client sent this attempt.
-    pub begun: Time,
+    pub started_at: Time,
     /// How far the operation has progressed, and its result.
     pub state: RecordState,
 }
@@ -133,7 +133,7 @@ impl Record {
     }
 
     /// When the client stopped waiting. A pending operation sorts last, with [`Time::NEVER`].
-    pub fn ended(&self) -> Time {
+    pub fn ended_at(&self) -> Time {
         match self.state {
             RecordState::Pending { .. } => Time::NEVER,
             RecordState::Failed { at, .. }
@@ -172,7 +172,7 @@ impl Record {
     }
 
     /// The commit time, if the operation is a write that has committed.
-    pub fn committed(&self) -> Option<Time> {
+    pub fn committed_at(&self) -> Option<Time> {
         match self.progress() {
             WriteProgress::Committed { at, .. } => Some(at),
             WriteProgress::Unwritten | WriteProgress::Issued(_) => None,
@@ -199,7 +199,7 @@ impl Record {
     }
 
     /// The number of committed versions that the operation missed; 0 unless it is a stale read.
-    pub fn behind(&self) -> u32 {
+    pub fn versions_behind(&self) -> u32 {
         self.staleness().map_or(0, |stale| stale.behind)
     }
 
@@ -209,13 +209,13 @@ impl Record {
     }
 
     /// The time from the first missed commit to the start of the operation, if it is a stale read.
-    pub fn overdue(&self) -> Option<Duration> {
+    pub fn stale_by(&self) -> Option<Duration> {
         self.staleness()
-            .map(|stale| self.begun.since(stale.first_missed))
+            .map(|stale| self.started_at.since(stale.first_missed))
     }
 
     /// Whether the operation is a write or a delete.
-    pub fn writes(&self) -> bool {
+    pub fn is_write(&self) -> bool {
         self.kind != OpKind::Read
     }
 
@@ -234,18 +234,18 @@ impl Record {
     /// unknown result never completes.
     fn session_op(&self) -> Option<SessionOp> {
         let ended = match self.status() {
-            Status::Done => self.ended(),
+            Status::Done => self.ended_at(),
             Status::Unknown => Time::NEVER,
             Status::Failed => return None,
         };
 
         Some(SessionOp {
             client: self.client,
-            writes: self.writes(),
+            is_write: self.is_write(),
             key: self.key,
             rank: self.version().number(),
-            begun: self.begun,
-            ended,
+            started_at: self.started_at,
+            ended_at: ended,
         })
     }
 }
@@ -264,7 +264,7 @@ pub struct FailedFlow {
     /// put, or as its get if that made the flow fail.
     pub attempts: Vec<Vec<Record>>,
     /// If it found too new a version: for how long the required one had been replaced.
-    pub keep_needed: Option<Duration>,
+    pub required_retention: Option<Duration>,
     /// Whether the required value had been deleted or had expired, rather than been replaced.
     pub was_removed: bool,
     /// If its last step is held against another key: the change that only one of the two steps saw.
@@ -276,9 +276,9 @@ pub struct FailedFlow {
 #[derive(Clone, Debug)]
 pub struct ChangeVersions {
     /// Of the key against which the last step is held.
-    pub of_earlier_key: Vec<Version>,
+    pub earlier_key: Vec<Version>,
     /// Of the key of the last step.
-    pub of_last_key: Vec<Version>,
+    pub last_key: Vec<Version>,
 }
 
 impl FailedFlow {
@@ -294,14 +294,14 @@ impl FailedFlow {
 
     /// The operation with which it failed.
     pub fn last(&self) -> &Record {
-        self.result_of(self.last_step())
+        self.last_attempt(self.last_step())
     }
 
     /// The last attempt at a step.
     ///
     /// # Panics
     /// If the flow did not reach the step.
-    pub fn result_of(&self, step: usize) -> &Record {
+    pub fn last_attempt(&self, step: usize) -> &Record {
         self.attempts[step].last().expect("a step has an attempt")
     }
 }
@@ -314,8 +314,8 @@ impl History {
 
     /// For how many operations of the whole traffic the record at this position stands; 0 outside
     /// of the time that a sample measures.
-    pub fn weight(&self, position: usize) -> u64 {
-        self.weights.get(position).copied().unwrap_or(1)
+    pub fn weight(&self, index: usize) -> u64 {
+        self.weights.get(index).copied().unwrap_or(1)
     }
 
     /// Drops all operations on other keys.
@@ -327,7 +327,7 @@ impl History {
     }
 
     /// All operations on a key.
-    pub fn of_key(&self, namespace: NamespaceIx, key: KeyId) -> Vec<&Record> {
+    pub fn records_for_key(&self, namespace: NamespaceIx, key: KeyId) -> Vec<&Record> {
         self.records
             .iter()
             .filter(|record| record.namespace == namespace && record.key == key)
@@ -345,13 +345,13 @@ impl History {
     /// The session guarantees that each operation violated, in the order of the records. Operations
     /// without effect violate none. Operations in unordered namespaces are not checked.
     pub fn violations(&self) -> Vec<ViolatedGuarantees> {
-        let mut all = vec![ViolatedGuarantees::default(); self.records.len()];
+        let mut violations = vec![ViolatedGuarantees::default(); self.records.len()];
         for (namespace, indices) in self.by_namespace() {
             if self.is_ordered(namespace) {
-                self.check_by_order(namespace, indices, &mut all);
+                self.check_by_order(namespace, indices, &mut violations);
             }
         }
-        all
+        violations
     }
 
     /// Whether the versions of a namespace have one order.
@@ -393,7 +393,7 @@ impl History {
         if order.is_some_and(WriteOrder::has_discarded) {
             self.rank_by_ordinal(&indices, &mut operations);
             for (&index, violated) in indices.iter().zip(find_violations(&operations)) {
-                if !self.records[index].writes() {
+                if !self.records[index].is_write() {
                     violations[index] = violated;
                 }
             }

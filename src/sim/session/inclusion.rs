@@ -18,21 +18,21 @@ use crate::oracle::{ClientId, Guarantee, ViolatedGuarantees};
 use crate::session::history::{History, Record, Status};
 
 /// The guarantees that are checked by inclusion.
-pub(super) const BY_INCLUSION: [Guarantee; 2] =
+pub(super) const INCLUSION_GUARANTEES: [Guarantee; 2] =
     [Guarantee::ReadYourWrites, Guarantee::MonotonicReads];
 
 /// Checks each answered read among the records of a namespace, which have these indices. Stores the
 /// guarantees that it violated in `violations`, which has the order of the history.
 pub(super) fn check_by_inclusion(
     history: &History,
-    of_namespace: &[usize],
+    record_indices: &[usize],
     replicas: &mut Replicas,
     violations: &mut [ViolatedGuarantees],
 ) {
     let records = &history.records;
 
     let mut by_client_and_key: BTreeMap<(ClientId, KeyId), Vec<usize>> = BTreeMap::new();
-    for &index in of_namespace {
+    for &index in record_indices {
         let record = &records[index];
         if record.status() == Status::Done {
             let indices = by_client_and_key.entry((record.client, record.key));
@@ -41,23 +41,23 @@ pub(super) fn check_by_inclusion(
     }
 
     for mut indices in by_client_and_key.into_values() {
-        indices.sort_by_key(|&index| records[index].begun);
+        indices.sort_by_key(|&index| records[index].started_at);
 
         let mut seen = SeenVersions::default();
         let mut in_progress: BinaryHeap<Reverse<(Time, usize)>> = BinaryHeap::new();
         for index in indices {
             let record = &records[index];
             while let Some(&Reverse((ended, earlier))) = in_progress.peek()
-                && ended <= record.begun
+                && ended <= record.started_at
             {
                 in_progress.pop();
                 seen.add(&records[earlier], replicas);
             }
 
-            if !record.writes() {
-                violations[index] = seen.violations_by(record.version(), replicas);
+            if !record.is_write() {
+                violations[index] = seen.check_read(record.version(), replicas);
             }
-            in_progress.push(Reverse((record.ended(), index)));
+            in_progress.push(Reverse((record.ended_at(), index)));
         }
     }
 }
@@ -73,7 +73,7 @@ struct SeenVersions {
 
 impl SeenVersions {
     fn add(&mut self, record: &Record, replicas: &mut Replicas) {
-        let seen = if record.writes() {
+        let seen = if record.is_write() {
             &mut self.written
         } else {
             &mut self.read
@@ -85,12 +85,12 @@ impl SeenVersions {
     }
 
     /// The guarantees that a read violates if it returns `version`.
-    fn violations_by(&self, version: Version, replicas: &Replicas) -> ViolatedGuarantees {
-        let demands = [
+    fn check_read(&self, version: Version, replicas: &Replicas) -> ViolatedGuarantees {
+        let requirements = [
             (Guarantee::ReadYourWrites, self.written),
             (Guarantee::MonotonicReads, self.read),
         ];
-        demands
+        requirements
             .into_iter()
             .filter(|(_, seen)| seen.is_some_and(|seen| !replicas.covers(version, seen)))
             .map(|(guarantee, _)| guarantee)

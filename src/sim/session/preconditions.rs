@@ -32,7 +32,7 @@ pub(super) struct Preconditions {
 
 impl Preconditions {
     pub(super) fn from_history(history: &History) -> Preconditions {
-        let mut first = Preconditions::default();
+        let mut preconditions = Preconditions::default();
         for (index, record) in history.records.iter().enumerate() {
             if record.status() != Status::Done || record.version().number() == 0 {
                 continue;
@@ -40,38 +40,42 @@ impl Preconditions {
 
             let session = Session::from_record(record);
             let response = Moment {
-                time: record.ended(),
+                time: record.ended_at(),
                 index,
             };
-            if record.writes() {
-                first.writes_by_key.add((session, record.key), response);
+            if record.is_write() {
+                preconditions
+                    .writes_by_key
+                    .add((session, record.key), response);
             } else {
-                first.reads_by_key.add((session, record.key), response);
-                first.reads.add(session, response);
+                preconditions
+                    .reads_by_key
+                    .add((session, record.key), response);
+                preconditions.reads.add(session, response);
             }
         }
-        first
+        preconditions
     }
 
     /// Whether the operation at this index of the history tests a guarantee.
-    pub(super) fn hold_for(&self, guarantee: Guarantee, record: &Record, index: usize) -> bool {
+    pub(super) fn are_met(&self, guarantee: Guarantee, record: &Record, index: usize) -> bool {
         let session = Session::from_record(record);
-        let of_key = (session, record.key);
+        let session_key = (session, record.key);
         let start = Moment {
-            time: record.begun,
+            time: record.started_at,
             index,
         };
 
-        if record.writes() {
+        if record.is_write() {
             match guarantee {
                 Guarantee::ReadYourWrites | Guarantee::MonotonicReads => false,
-                Guarantee::MonotonicWrites => self.writes_by_key.precedes(&of_key, start),
-                Guarantee::WritesFollowReads => self.reads_by_key.precedes(&of_key, start),
+                Guarantee::MonotonicWrites => self.writes_by_key.precedes(&session_key, start),
+                Guarantee::WritesFollowReads => self.reads_by_key.precedes(&session_key, start),
             }
         } else {
             match guarantee {
-                Guarantee::ReadYourWrites => self.writes_by_key.precedes(&of_key, start),
-                Guarantee::MonotonicReads => self.reads_by_key.precedes(&of_key, start),
+                Guarantee::ReadYourWrites => self.writes_by_key.precedes(&session_key, start),
+                Guarantee::MonotonicReads => self.reads_by_key.precedes(&session_key, start),
                 Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => {
                     self.reads.precedes(&session, start)
                 }

@@ -2,12 +2,12 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Failure, LocationIx, NamespaceIx, PopulationIx, Time, Version};
-use edgelag_model::case::{Case, Population};
+use edgelag_base::{ClientGroupIx, Failure, LocationIx, NamespaceIx, Time, Version};
+use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::workload::OpKind;
 
 use crate::event::RequestId;
-use crate::oracle::{Cause, Verdict};
+use crate::oracle::{Cause, ReadCheck};
 use crate::request_record::{HistoryIx, RequestRecords};
 use crate::requests::{CheckedRead, Operation, Phase, first_phase};
 use crate::session::history::{History, Record, RecordState, Staleness, WriteProgress};
@@ -45,16 +45,16 @@ impl Recorder {
     /// no client has a session.
     pub(crate) fn for_sessions(case: &Case) -> Option<Box<Recorder>> {
         if case
-            .populations
+            .client_groups
             .iter()
-            .all(|population| population.sessions.is_none())
+            .all(|client_group| client_group.sessions.is_none())
         {
             return None;
         }
 
-        Some(Recorder::new(case, |population| {
-            let mut neighbors = case.clients(population.namespace);
-            if population.sessions.is_some() {
+        Some(Recorder::new(case, |client_group| {
+            let mut neighbors = case.clients(client_group.namespace);
+            if client_group.sessions.is_some() {
                 RecordingScope::Everything
             } else if neighbors.any(|other| other.sessions.is_some()) {
                 RecordingScope::Updates
@@ -65,15 +65,15 @@ impl Recorder {
     }
 
     /// Creates a recorder of all operations.
-    pub(crate) fn for_everything(case: &Case) -> Box<Recorder> {
+    pub(crate) fn for_all_operations(case: &Case) -> Box<Recorder> {
         Recorder::new(case, |_| RecordingScope::Everything)
     }
 
     /// Creates a recorder of the operations from outside the simulation, and of those whose users
     /// act on earlier responses.
-    pub(crate) fn for_outside(case: &Case) -> Box<Recorder> {
-        Recorder::new(case, |population| {
-            if population.is_outside() || Users::depend_on_answers(population) {
+    pub(crate) fn for_external_clients(case: &Case) -> Box<Recorder> {
+        Recorder::new(case, |client_group| {
+            if client_group.is_external() || Users::depend_on_responses(client_group) {
                 RecordingScope::Everything
             } else {
                 RecordingScope::Nothing
@@ -81,9 +81,9 @@ impl Recorder {
         })
     }
 
-    fn new(case: &Case, scope_of: impl Fn(&Population) -> RecordingScope) -> Box<Recorder> {
+    fn new(case: &Case, scope_for: impl Fn(&ClientGroup) -> RecordingScope) -> Box<Recorder> {
         Box::new(Recorder {
-            scopes: case.populations.iter().map(scope_of).collect(),
+            scopes: case.client_groups.iter().map(scope_for).collect(),
             records: Vec::new(),
             thinnings: FxHashMap::default(),
             users: Users::new(case),
@@ -96,7 +96,7 @@ impl Recorder {
     }
 
     /// Notes that a read stands for this many reads of its key.
-    pub(crate) fn thinned(&mut self, index: HistoryIx, thinning: u64) {
+    pub(crate) fn record_thinning(&mut self, index: HistoryIx, thinning: u64) {
         self.thinnings.insert(index.0, thinning);
     }
 
@@ -105,7 +105,8 @@ impl Recorder {
         if trial.sample.is_some() {
             for (index, record) in (0..).zip(&self.records) {
                 let thinning = self.thinnings.get(&index).unwrap_or(&1);
-                weights.push(thinning * trial.weight(record.namespace, record.key, record.begun));
+                weights
+                    .push(thinning * trial.weight(record.namespace, record.key, record.started_at));
             }
         }
 
@@ -117,8 +118,8 @@ impl Recorder {
     }
 
     /// Whether operations of this kind by this population are recorded.
-    pub(crate) fn is_in_scope(&self, population: PopulationIx, kind: OpKind) -> bool {
-        match self.scopes[population] {
+    pub(crate) fn is_in_scope(&self, client_group: ClientGroupIx, kind: OpKind) -> bool {
+        match self.scopes[client_group] {
             RecordingScope::Everything => true,
             RecordingScope::Updates => kind == OpKind::Update,
             RecordingScope::Nothing => false,
@@ -130,18 +131,18 @@ impl Recorder {
     pub(crate) fn choose_user(
         &mut self,
         case: &Case,
-        population: PopulationIx,
+        client_group: ClientGroupIx,
         home: LocationIx,
         arrival: &Arrival,
     ) -> Option<UserAt> {
-        let clients = &case.populations[population];
+        let clients = &case.client_groups[client_group];
         if let Some(sessions) = &clients.sessions {
             Some(
                 self.users
-                    .draw(population, home, sessions, &clients.at, arrival),
+                    .draw(client_group, home, sessions, &clients.at, arrival),
             )
-        } else if self.is_in_scope(population, arrival.kind) {
-            Some(self.users.anonymous(population, home, arrival.at))
+        } else if self.is_in_scope(client_group, arrival.kind) {
+            Some(self.users.anonymous(client_group, home, arrival.at))
         } else {
             None
         }
@@ -149,15 +150,15 @@ impl Recorder {
 
     /// Records the start of an operation. Returns its new request record, which knows the user and
     /// the position in the history.
-    pub(crate) fn begin(
+    pub(crate) fn record_start(
         &mut self,
         case: &Case,
         requests: &mut RequestRecords,
-        population: PopulationIx,
+        client_group: ClientGroupIx,
         user: UserAt,
         arrival: &Arrival,
     ) -> RequestId {
-        let namespace = case.populations[population].namespace;
+        let namespace = case.client_groups[client_group].namespace;
         let phase = first_phase(arrival.kind, &case.namespaces[namespace].updates);
         let kind = match (arrival.kind, phase) {
             (OpKind::Update, Phase::Reading) => OpKind::Read,
@@ -172,7 +173,7 @@ impl Recorder {
             kind,
             is_part_of_update: arrival.kind == OpKind::Update && phase == Phase::Reading,
             measured: case.measures(arrival.at),
-            begun: arrival.at,
+            started_at: arrival.at,
             state: SENT,
         });
 
@@ -184,17 +185,17 @@ impl Recorder {
     }
 
     /// Adds a record for the put of an update.
-    pub(crate) fn begin_put(&mut self, get: HistoryIx, begun: Time) -> HistoryIx {
+    pub(crate) fn record_put(&mut self, get: HistoryIx, started_at: Time) -> HistoryIx {
         self.push(Record {
             kind: OpKind::Write,
-            begun,
+            started_at,
             state: SENT,
             ..*self.record(get)
         })
     }
 
     /// Adds a record for a retry.
-    pub(crate) fn begin_retry(&mut self, previous: HistoryIx, retry: &Operation) -> HistoryIx {
+    pub(crate) fn record_retry(&mut self, previous: HistoryIx, retry: &Operation) -> HistoryIx {
         if let Some(&thinning) = self.thinnings.get(&previous.0) {
             self.thinnings.insert(self.records.len() as u32, thinning);
         }
@@ -206,49 +207,49 @@ impl Recorder {
         };
         self.push(Record {
             kind,
-            begun: retry.invoked,
+            started_at: retry.started_at,
             state: SENT,
             ..previous
         })
     }
 
     /// Records the response to a read. Stale reads have a `cause`.
-    pub(crate) fn read(
+    pub(crate) fn record_read(
         &mut self,
         index: HistoryIx,
         read: &CheckedRead,
-        verdict: Verdict,
+        check: ReadCheck,
         cause: Option<Cause>,
     ) {
         let record = &mut self.records[index.0 as usize];
         debug_assert_eq!(record.state, SENT);
-        debug_assert_eq!(cause.is_some(), verdict.is_stale());
+        debug_assert_eq!(cause.is_some(), check.is_stale());
 
         record.state = RecordState::Read {
             at: read.at,
-            version: read.snapshot.version,
+            version: read.read_response.version,
             staleness: cause.map(|cause| Staleness {
-                behind: verdict.behind,
-                first_missed: verdict.first_missed,
+                behind: check.behind,
+                first_missed: check.first_missed,
                 cause,
             }),
         };
-        self.users.receive(record);
+        self.users.record_response(record);
     }
 
     /// Records the response to a write.
-    pub(crate) fn written(&mut self, index: HistoryIx, now: Time, version: Version) {
+    pub(crate) fn record_write_ack(&mut self, index: HistoryIx, now: Time, version: Version) {
         let record = &mut self.records[index.0 as usize];
         debug_assert!(record.is_pending());
         record.state = RecordState::Written {
             at: now,
             progress: progress_with_version(record, version),
         };
-        self.users.receive(record);
+        self.users.record_response(record);
     }
 
     /// Records a failure. A write may still commit afterward.
-    pub(crate) fn failed(&mut self, index: HistoryIx, now: Time, failure: Failure) {
+    pub(crate) fn record_failure(&mut self, index: HistoryIx, now: Time, failure: Failure) {
         let record = &mut self.records[index.0 as usize];
         debug_assert!(record.is_pending());
         record.state = RecordState::Failed {
@@ -260,27 +261,27 @@ impl Recorder {
 
     /// Records the version that the coordinator assigns to a write. The client may never receive
     /// it.
-    pub(crate) fn issued(&mut self, index: HistoryIx, version: Version) {
+    pub(crate) fn record_version(&mut self, index: HistoryIx, version: Version) {
         let record = &mut self.records[index.0 as usize];
-        let issued = progress_with_version(record, version);
-        if let Some(progress) = open_progress(record) {
-            *progress = issued;
+        let new_progress = progress_with_version(record, version);
+        if let Some(progress) = progress_mut(record) {
+            *progress = new_progress;
         }
     }
 
     /// Records the commit of a write. The client usually receives the response later. Returns the
     /// record so far; `None` if it was complete before.
-    pub(crate) fn committed(&mut self, index: HistoryIx, now: Time) -> Option<Record> {
+    pub(crate) fn record_commit(&mut self, index: HistoryIx, now: Time) -> Option<Record> {
         let record = &mut self.records[index.0 as usize];
         let version = record
             .known_version()
             .expect("a write is issued before it commits");
-        *open_progress(record)? = WriteProgress::Committed { version, at: now };
+        *progress_mut(record)? = WriteProgress::Committed { version, at: now };
         Some(*record)
     }
 
     /// Records a committed write also as one of a namespace that receives it later.
-    pub(crate) fn announced(&mut self, write: Record, to: NamespaceIx, now: Time) {
+    pub(crate) fn record_downstream_write(&mut self, write: Record, to: NamespaceIx, now: Time) {
         self.push(Record {
             namespace: to,
             measured: false,
@@ -305,15 +306,15 @@ impl Recorder {
 
 /// The progress of a write once it has this version. An earlier commit still counts.
 fn progress_with_version(write: &Record, version: Version) -> WriteProgress {
-    match write.committed() {
+    match write.committed_at() {
         Some(at) => WriteProgress::Committed { version, at },
         None => WriteProgress::Issued(version),
     }
 }
 
 /// The progress of a write, unless it is final: its client has a result and it has committed.
-fn open_progress(write: &mut Record) -> Option<&mut WriteProgress> {
-    let is_uncommitted = write.committed().is_none();
+fn progress_mut(write: &mut Record) -> Option<&mut WriteProgress> {
+    let is_uncommitted = write.committed_at().is_none();
     match &mut write.state {
         RecordState::Pending { progress } => Some(progress),
         RecordState::Failed { progress, .. } | RecordState::Written { progress, .. } => {

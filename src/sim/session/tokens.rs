@@ -3,14 +3,14 @@
 //! A replica that follows a log must have reached the user's position in it. Caches and other
 //! replicas have no position, so they must have the newest version of the key that the user knows.
 
-use edgelag_base::{PopulationIx, Version};
+use edgelag_base::{ClientGroupIx, Version};
 use edgelag_model::case::WhenBehind;
-use edgelag_model::replication::Position;
+use edgelag_model::replication::LogPosition;
 
 /// What a replica must have to answer a read with a token.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Required {
-    Position(Position),
+pub(crate) enum RequiredState {
+    Position(LogPosition),
     /// This version of the key or a newer one.
     Version(Version),
 }
@@ -18,17 +18,17 @@ pub(crate) enum Required {
 /// The requirement of a session token for a replica that answers a read.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TokenRequirement {
-    pub(crate) required: Required,
+    pub(crate) required: RequiredState,
     /// The population of the user.
-    pub(crate) population: PopulationIx,
+    pub(crate) client_group: ClientGroupIx,
     pub(crate) when_behind: WhenBehind,
     /// How often the read was sent to another replica because of the token.
-    pub(crate) tried: u8,
+    pub(crate) redirects: u8,
 }
 
 impl TokenRequirement {
     /// Whether the read was sent to another replica than the policy selected.
-    pub(crate) const fn has_moved(self) -> bool {
-        self.tried > 0
+    pub(crate) const fn was_redirected(self) -> bool {
+        self.redirects > 0
     }
 }

@@ -3,15 +3,15 @@
 use rand::RngExt;
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, Time, Version};
-use edgelag_model::case::{Case, Population, UserSessions};
-use edgelag_model::replication::Position;
+use edgelag_base::{ClientGroupIx, Duration, KeyId, LocationIx, NamespaceIx, Rng, Time, Version};
+use edgelag_model::case::{Case, ClientGroup, UserSessions};
+use edgelag_model::replication::LogPosition;
 use edgelag_model::workload::OpKind;
 
 use crate::oracle::ClientId;
 use crate::session::history::Record;
 use crate::trial::arrival::Arrival;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// The user of an operation, and the location at which the operation enters.
 #[derive(Clone, Copy, Debug)]
@@ -24,25 +24,25 @@ pub(crate) struct UserAt {
 /// stored.
 pub(crate) struct Users {
     /// The current location of each user who has left the home location.
-    moved: FxHashMap<ClientId, LocationIx>,
+    current_locations: FxHashMap<ClientId, LocationIx>,
     /// Whether any population has session tokens. If not, `seen` stays empty.
-    keeps_tokens: bool,
+    uses_tokens: bool,
     /// The newest version of each key that a user has read or written.
-    seen: FxHashMap<(ClientId, NamespaceIx, KeyId), Version>,
+    seen_versions: FxHashMap<(ClientId, NamespaceIx, KeyId), Version>,
     /// For each population: for how long after a write its users read from the primary.
     primary_after_write: Vec<Option<Duration>>,
     /// Until when each user who has written reads from the primary.
     primary_until: FxHashMap<ClientId, Time>,
     /// The latest position in each namespace's log that a user with a token has seen or written.
-    positions: FxHashMap<(ClientId, NamespaceIx), Position>,
+    positions: FxHashMap<(ClientId, NamespaceIx), LogPosition>,
     /// The number of clients without a session so far. Each has a single operation or flow.
-    anonymous: FxHashMap<AnonymousGroup, u32>,
+    anonymous_counts: FxHashMap<AnonymousGroup, u32>,
 }
 
 /// Clients without a session that are numbered together.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct AnonymousGroup {
-    population: PopulationIx,
+    client_group: ClientGroupIx,
     home: LocationIx,
     is_before_zero: bool,
 }
@@ -50,50 +50,50 @@ struct AnonymousGroup {
 impl Users {
     pub(super) fn new(case: &Case) -> Users {
         Users {
-            moved: FxHashMap::default(),
-            keeps_tokens: case
-                .populations
+            current_locations: FxHashMap::default(),
+            uses_tokens: case
+                .client_groups
                 .iter()
-                .any(|population| population.token.is_some()),
-            seen: FxHashMap::default(),
-            primary_after_write: case.populations.iter().map(primary_after_write).collect(),
+                .any(|client_group| client_group.token.is_some()),
+            seen_versions: FxHashMap::default(),
+            primary_after_write: case.client_groups.iter().map(primary_after_write).collect(),
             primary_until: FxHashMap::default(),
             positions: FxHashMap::default(),
-            anonymous: FxHashMap::default(),
+            anonymous_counts: FxHashMap::default(),
         }
     }
 
     /// Whether the reads of these clients depend on the responses that their user has received.
-    pub(super) fn depend_on_answers(population: &Population) -> bool {
-        population.token.is_some() || primary_after_write(population).is_some()
+    pub(super) fn depend_on_responses(client_group: &ClientGroup) -> bool {
+        client_group.token.is_some() || primary_after_write(client_group).is_some()
     }
 
     /// Draws which user of a population with sessions begins an operation, and where.
     /// `locations` are those of the population.
     pub(super) fn draw(
         &mut self,
-        population: PopulationIx,
+        client_group: ClientGroupIx,
         home: LocationIx,
         sessions: &UserSessions,
         locations: &[LocationIx],
         arrival: &Arrival,
     ) -> UserAt {
         let Some(users) = &sessions.users else {
-            return self.anonymous(population, home, arrival.at);
+            return self.anonymous(client_group, home, arrival.at);
         };
 
-        let mut rng = Purpose::User.of(arrival.rng_stream).rng();
+        let mut rng = StreamLabel::User.stream(arrival.rng_stream).rng();
         let client = ClientId {
-            population,
+            client_group,
             home,
             number: rng.random_range(0..users[&home]),
         };
 
-        let mut location = self.location_of(client);
+        let mut location = self.current_location(client);
         if sessions.route_change.occurs(rng.random()) {
             location = draw_other(locations, location, &mut rng);
             if sessions.sticky {
-                self.moved.insert(client, location);
+                self.current_locations.insert(client, location);
             }
         }
         UserAt { client, location }
@@ -102,18 +102,18 @@ impl Users {
     /// A new client without a session, for an operation or a flow that begins at `at`.
     pub(crate) fn anonymous(
         &mut self,
-        population: PopulationIx,
+        client_group: ClientGroupIx,
         home: LocationIx,
         at: Time,
     ) -> UserAt {
         // Numbers after time zero must not depend on the length of the period before it.
         let is_before_zero = at < Time::ZERO;
         let group = AnonymousGroup {
-            population,
+            client_group,
             home,
             is_before_zero,
         };
-        let count = self.anonymous.entry(group).or_default();
+        let count = self.anonymous_counts.entry(group).or_default();
         let number = if is_before_zero {
             u32::MAX - *count
         } else {
@@ -123,7 +123,7 @@ impl Users {
 
         UserAt {
             client: ClientId {
-                population,
+                client_group,
                 home,
                 number,
             },
@@ -132,33 +132,41 @@ impl Users {
     }
 
     /// Where a user is now: at home, or where the last change of route led.
-    pub(crate) fn location_of(&self, client: ClientId) -> LocationIx {
-        self.moved.get(&client).copied().unwrap_or(client.home)
+    pub(crate) fn current_location(&self, client: ClientId) -> LocationIx {
+        self.current_locations
+            .get(&client)
+            .copied()
+            .unwrap_or(client.home)
     }
 
     /// The newest version of a key that a user with a token has read or written.
-    pub(crate) fn seen(
+    pub(crate) fn seen_version(
         &self,
         client: ClientId,
         namespace: NamespaceIx,
         key: KeyId,
     ) -> Option<Version> {
-        self.seen.get(&(client, namespace, key)).copied()
+        self.seen_versions.get(&(client, namespace, key)).copied()
     }
 
     /// The position in the log that the token of a user names.
-    pub(crate) fn position(&self, client: ClientId, namespace: NamespaceIx) -> Position {
+    pub(crate) fn position(&self, client: ClientId, namespace: NamespaceIx) -> LogPosition {
         let position = self.positions.get(&(client, namespace));
-        position.copied().unwrap_or(Position::START)
+        position.copied().unwrap_or(LogPosition::START)
     }
 
     /// Moves the token of a user to a position, unless it is further already.
-    pub(crate) fn advance(&mut self, client: ClientId, namespace: NamespaceIx, position: Position) {
-        let known = self
+    pub(crate) fn advance(
+        &mut self,
+        client: ClientId,
+        namespace: NamespaceIx,
+        position: LogPosition,
+    ) {
+        let current = self
             .positions
             .entry((client, namespace))
             .or_insert(position);
-        *known = position.max(*known);
+        *current = position.max(*current);
     }
 
     /// Whether a user has written so recently that the primary answers the user's reads.
@@ -169,36 +177,36 @@ impl Users {
     }
 
     /// A user receives the response to a read or a write that has succeeded.
-    pub(super) fn receive(&mut self, response: &Record) {
+    pub(super) fn record_response(&mut self, response: &Record) {
         if response.kind != OpKind::Read
-            && let Some(window) = self.primary_after_write[response.client.population]
+            && let Some(window) = self.primary_after_write[response.client.client_group]
         {
             self.primary_until
-                .insert(response.client, response.ended() + window);
+                .insert(response.client, response.ended_at() + window);
         }
 
-        if self.keeps_tokens {
-            let seen = self
-                .seen
-                .entry((response.client, response.namespace, response.key));
+        if self.uses_tokens {
+            let seen =
+                self.seen_versions
+                    .entry((response.client, response.namespace, response.key));
             let seen = seen.or_insert(response.version());
             *seen = response.version().max(*seen);
         }
     }
 }
 
-fn primary_after_write(population: &Population) -> Option<Duration> {
-    population.sessions.as_ref()?.primary_after_write
+fn primary_after_write(client_group: &ClientGroup) -> Option<Duration> {
+    client_group.sessions.as_ref()?.primary_after_write
 }
 
 /// Draws uniformly among the `locations` other than `current`.
 fn draw_other(locations: &[LocationIx], current: LocationIx, rng: &mut Rng) -> LocationIx {
     // The last location takes the place of the current one.
     let last = locations.len() - 1;
-    let drawn = locations[rng.random_range(0..last)];
-    if drawn == current {
+    let candidate = locations[rng.random_range(0..last)];
+    if candidate == current {
         locations[last]
     } else {
-        drawn
+        candidate
     }
 }

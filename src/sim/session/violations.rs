@@ -6,7 +6,7 @@ use crate::group::ReplicaGroup;
 use crate::meter::Meter;
 use crate::oracle::Guarantee;
 use crate::session::history::{History, Record, Status};
-use crate::session::inclusion::{BY_INCLUSION, check_by_inclusion};
+use crate::session::inclusion::{INCLUSION_GUARANTEES, check_by_inclusion};
 use crate::session::preconditions::Preconditions;
 use crate::trial::Trial;
 
@@ -32,25 +32,26 @@ pub(crate) fn count_session_violations(
     }
     let preconditions = Preconditions::from_history(history);
 
-    let weight_of = |record: &Record| trial.weight(record.namespace, record.key, record.begun);
+    let weight_for =
+        |record: &Record| trial.weight(record.namespace, record.key, record.started_at);
 
     for (index, (record, violated)) in history.records.iter().zip(violations).enumerate() {
         if !is_counted(case, record) {
             continue;
         }
 
-        let tally = &mut meters[record.namespace].tally;
+        let counters = &mut meters[record.namespace].counters;
         for &guarantee in checked_guarantees(case, history, record) {
             // A violation always counts, in whichever order the operations of one instant are.
-            if violated.contains(guarantee) || preconditions.hold_for(guarantee, record, index) {
-                tally.record(record.begun, |tally| {
-                    let sessions = &mut tally.location(record.location).sessions;
-                    let counts = if record.writes() {
+            if violated.contains(guarantee) || preconditions.are_met(guarantee, record, index) {
+                counters.record(record.started_at, |counters| {
+                    let sessions = &mut counters.location(record.location).sessions;
+                    let counts = if record.is_write() {
                         &mut sessions.writes
                     } else {
                         &mut sessions.reads
                     };
-                    counts.count(guarantee, violated, weight_of(record));
+                    counts.count(guarantee, violated, weight_for(record));
                 });
             }
         }
@@ -58,17 +59,17 @@ pub(crate) fn count_session_violations(
 }
 
 fn is_counted(case: &Case, record: &Record) -> bool {
-    let clients = &case.populations[record.client.population];
+    let clients = &case.client_groups[record.client.client_group];
     record.measured && record.status() == Status::Done && clients.sessions.is_some()
 }
 
 fn checked_guarantees(case: &Case, history: &History, record: &Record) -> &'static [Guarantee] {
     // A read violates the other two because of reads of other keys, which a sample lacks.
-    if case.sample.is_some() && !record.writes() {
+    if case.sample.is_some() && !record.is_write() {
         &[Guarantee::ReadYourWrites, Guarantee::MonotonicReads]
     } else if history.is_ordered(record.namespace) {
         &Guarantee::ALL
     } else {
-        &BY_INCLUSION
+        &INCLUSION_GUARANTEES
     }
 }

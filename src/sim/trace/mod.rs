@@ -5,15 +5,15 @@ pub(crate) mod step;
 
 use edgelag_base::{KeyId, NamespaceIx, Version};
 
-use crate::oracle::Verdict;
+use crate::oracle::ReadCheck;
 
-pub use step::{Payload, ReplicaChange, RequestTrace, Step, StepKind};
+pub use step::{Payload, ReplicaChange, StepKind, TraceId, TraceStep};
 
 /// Everything that happened to one key in a trial.
 #[derive(Clone, Debug)]
 pub struct KeyTrace {
     /// The steps in order of time.
-    pub steps: Vec<Step>,
+    pub steps: Vec<TraceStep>,
 }
 
 /// The result of a read that has not failed.
@@ -22,14 +22,14 @@ pub struct ReadResult {
     /// The version that the read returned.
     pub version: Version,
     /// Whether that version was stale.
-    pub verdict: Verdict,
+    pub check: ReadCheck,
 }
 
 /// Records the steps of one key.
 pub(crate) struct Tracer {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
-    steps: Vec<Step>,
+    steps: Vec<TraceStep>,
 }
 
 impl Tracer {
@@ -43,22 +43,22 @@ impl Tracer {
     }
 
     /// Whether this is the traced key.
-    pub(crate) fn watches(&self, namespace: NamespaceIx, key: KeyId) -> bool {
+    pub(crate) fn traces_key(&self, namespace: NamespaceIx, key: KeyId) -> bool {
         self.namespace == namespace && self.key == key
     }
 
     /// Whether the traced key belongs to a namespace.
-    pub(crate) fn is_in(&self, namespace: NamespaceIx) -> bool {
+    pub(crate) fn traces_namespace(&self, namespace: NamespaceIx) -> bool {
         self.namespace == namespace
     }
 
     /// Appends a step. The caller has checked that it concerns the traced key.
-    pub(crate) fn note(&mut self, step: Step) {
+    pub(crate) fn record(&mut self, step: TraceStep) {
         self.steps.push(step);
     }
 
     /// The recorded steps, in order of time.
-    pub(crate) fn into_steps(self) -> Vec<Step> {
+    pub(crate) fn into_steps(self) -> Vec<TraceStep> {
         self.steps
     }
 }

@@ -1,64 +1,64 @@
 //! The steps of a trace.
 
 use edgelag_base::{Failure, LocationIx, ReplicaIx, RngStream, Time, Version};
-use edgelag_model::cache::{Snapshot, Tier};
+use edgelag_model::cache::{ReadResponse, Tier};
 use edgelag_model::replication::Message;
 
-use crate::oracle::{Loss, ResponseSource, Verdict};
+use crate::oracle::{LossCause, ReadCheck, ResponseSource};
 
 /// The identity of a request: an operation of a client, or a refresh in the background. All fetches
 /// and messages that the request causes have the same identity. It does not change when the trial
 /// is run again.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct RequestTrace(u64);
+pub struct TraceId(u64);
 
-impl RequestTrace {
-    pub(crate) const fn new(rng_stream: RngStream) -> RequestTrace {
-        RequestTrace(rng_stream.bits())
+impl TraceId {
+    pub(crate) const fn new(rng_stream: RngStream) -> TraceId {
+        TraceId(rng_stream.bits())
     }
 }
 
 /// Something that happened to the traced key.
 #[derive(Clone, Copy, Debug)]
-pub struct Step {
+pub struct TraceStep {
     /// When it happened.
     pub at: Time,
     /// What happened.
-    pub what: StepKind,
+    pub kind: StepKind,
 }
 
 /// What happens in a step. A `trace_id` names the request to which the step belongs.
 #[derive(Clone, Copy, Debug)]
 pub enum StepKind {
     /// A client receives the response to a read, or to the read of an update.
-    Answered {
+    ReadCompleted {
         /// The read.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The location of the client.
         location: LocationIx,
         /// Which cache of the first tier at that location the read used, from 0.
-        sub: u16,
+        sub_cache: u16,
         /// When the read began.
-        begun: Time,
+        started_at: Time,
         /// How the read was answered.
         source: ResponseSource,
         /// The version that it returns, and when that was read from a replica.
-        snapshot: Snapshot,
+        response: ReadResponse,
         /// Whether that version was stale.
-        verdict: Verdict,
+        check: ReadCheck,
     },
     /// An attempt of an operation fails.
     Failed {
         /// The attempt.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// Why it has no response.
         failure: Failure,
     },
     /// A client sends a hedged read: a copy of a read that has no response yet.
     Hedged {
         /// The original read.
-        trace_id: RequestTrace,
-        copy: RequestTrace,
+        trace_id: TraceId,
+        copy: TraceId,
         /// The location of the client.
         from: LocationIx,
         /// The location that the copy is sent to.
@@ -67,13 +67,13 @@ pub enum StepKind {
     /// The response to a copy is the first one that reaches the client.
     HedgeWon {
         /// The original read.
-        trace_id: RequestTrace,
-        copy: RequestTrace,
+        trace_id: TraceId,
+        copy: TraceId,
     },
     /// An operation enters at a location that is down, and fails over to another one.
     Redirected {
         /// The operation.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The location that is down.
         from: LocationIx,
         /// The location that serves the operation instead.
@@ -86,23 +86,23 @@ pub enum StepKind {
     /// An operation reaches the location that serves it.
     Entered {
         /// The operation.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The client's location, or the one that it was redirected to.
         at: LocationIx,
     },
     /// A location responds to an operation.
     Served {
         /// The operation.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The location that the response leaves.
         at: LocationIx,
     },
     /// A request waits for a fetch that is already in progress.
     Joined {
         /// The waiting request.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The request that caused the fetch.
-        fetch: RequestTrace,
+        fetch: TraceId,
         /// The tier of the cache that fetches the key.
         tier: Tier,
     },
@@ -110,27 +110,27 @@ pub enum StepKind {
     Filled {
         /// The request that caused the fetch; `None` if the value comes from a write that passes
         /// the cache.
-        trace_id: Option<RequestTrace>,
+        trace_id: Option<TraceId>,
         /// The tier of the cache.
         tier: Tier,
         /// The location of the cache.
         at: LocationIx,
         /// Which of the caches of that tier and location it is, from 0.
-        sub: u16,
+        sub_cache: u16,
         /// The version that it receives, and when that was read from a replica.
-        snapshot: Snapshot,
+        response: ReadResponse,
         /// When the entry expires; `None` if the value is not stored.
         expires: Option<Time>,
     },
     /// A fetch fails, and the cache responds with its expired entry instead (`stale_if_error`).
     StaleIfError {
         /// The request that caused the fetch.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The tier of the cache.
         tier: Tier,
     },
     /// A purge removes the key from the caches at a location.
-    Dropped {
+    Purged {
         /// The tier of the caches.
         tier: Tier,
         /// The location of the caches.
@@ -148,12 +148,12 @@ pub enum StepKind {
         /// The location of the cache.
         at: LocationIx,
         /// Which of the caches of that tier and location it is, from 0.
-        sub: u16,
+        sub_cache: u16,
     },
     /// A message is sent.
     Sent {
         /// The request that causes the message.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The location of the sender.
         from: LocationIx,
         /// The location of the receiver.
@@ -166,7 +166,7 @@ pub enum StepKind {
     /// A fault drops a message.
     Lost {
         /// The request that caused the message.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The location of the sender.
         from: LocationIx,
         /// The location of the receiver.
@@ -175,7 +175,7 @@ pub enum StepKind {
     /// The coordinator of a write assigns its version.
     Issued {
         /// The write.
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The location of the coordinator.
         at: LocationIx,
         /// The version that the write creates.
@@ -188,11 +188,11 @@ pub enum StepKind {
     },
     /// A coordinator responds to the requester.
     Replied {
-        trace_id: RequestTrace,
+        trace_id: TraceId,
         /// The location of the coordinator.
         at: LocationIx,
         /// The version that was read or written.
-        snapshot: Snapshot,
+        response: ReadResponse,
     },
     /// A follower with a replay lag has a version in its log, and applies it later.
     Received {
@@ -205,22 +205,22 @@ pub enum StepKind {
         /// The receiver.
         replica: ReplicaIx,
         /// The version that the replica stores afterward.
-        held: Version,
+        stored_version: Version,
     },
     /// A replica drops its version, and returns to an older one.
     RolledBack {
         replica: ReplicaIx,
         /// The version that it stores afterward.
-        held: Version,
+        stored_version: Version,
         /// Why it drops the version.
-        loss: Loss,
+        loss: LossCause,
     },
     /// A backup becomes the primary. The old primary may continue until it learns of this.
     Promoted {
         /// The new primary.
         replica: ReplicaIx,
         /// The old primary.
-        instead_of: ReplicaIx,
+        old_primary: ReplicaIx,
     },
     /// The state of a replica changes.
     Changed {
@@ -257,5 +257,5 @@ pub enum ReplicaChange {
     /// The replica has received the writes that it had missed.
     CaughtUp,
     /// The replica has been elected leader.
-    Leads,
+    Elected,
 }

@@ -2,13 +2,13 @@
 
 use rand::RngExt;
 
-use edgelag_base::{KeyId, LocationIx, PopulationIx, Rng, RngStream, Time};
+use edgelag_base::{ClientGroupIx, KeyId, LocationIx, Rng, RngStream, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::workload::OpKind;
 
 use crate::event_queue::Priority;
 use crate::priority;
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 /// An operation that is about to begin. Its kind, key and sub-cache are drawn from its own random
 /// stream.
@@ -26,8 +26,8 @@ impl Arrival {
     /// The priority at its instant: writes begin before reads.
     pub(crate) fn priority(&self) -> Priority {
         match self.kind {
-            OpKind::Write | OpKind::Delete => priority::WRITE_BEGINS,
-            OpKind::Read | OpKind::Update => priority::READ_BEGINS,
+            OpKind::Write | OpKind::Delete => priority::WRITE_STARTS,
+            OpKind::Read | OpKind::Update => priority::READ_STARTS,
         }
     }
 }
@@ -36,7 +36,7 @@ impl Arrival {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NextArrival {
     pub(crate) arrival: Arrival,
-    pub(crate) population: PopulationIx,
+    pub(crate) client_group: ClientGroupIx,
     pub(crate) location: LocationIx,
 }
 
@@ -47,7 +47,7 @@ impl NextArrival {
     /// Whether both are of the same population and use the same edge cache.
     #[inline]
     pub(crate) fn shares_cache_with(&self, other: &NextArrival) -> bool {
-        self.population == other.population
+        self.client_group == other.client_group
             && self.location == other.location
             && self.arrival.sub_cache == other.arrival.sub_cache
     }
@@ -55,13 +55,16 @@ impl NextArrival {
 
 /// Draws the sub-cache of the first tier for a read that is not an arrival, such as a probe.
 pub(crate) fn sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
-    draw_sub_cache(namespace, &mut Purpose::What.of(rng_stream).rng())
+    draw_sub_cache(
+        namespace,
+        &mut StreamLabel::OpParams.stream(rng_stream).rng(),
+    )
 }
 
 /// Draws the sub-cache of the first tier for a read.
 #[inline]
 pub(crate) fn draw_sub_cache(namespace: &Namespace, rng: &mut Rng) -> u16 {
-    match namespace.first_rules() {
+    match namespace.first_tier_spec() {
         Some(rules) if rules.sub_caches > 1 => rng.random_range(0..rules.sub_caches),
         _ => 0,
     }

@@ -4,13 +4,13 @@
 use rustc_hash::FxHashSet;
 
 use edgelag_base::{LocationIx, NamespaceIx};
-use edgelag_model::case::{Case, Population, WhenBehind};
+use edgelag_model::case::{Case, ClientGroup, WhenBehind};
 
 /// A way for a read to leave the path through all tiers to the replicas that the policy chooses.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Detour {
     /// After a miss in the first tier, it goes straight to the replicas.
-    PastLaterTiers,
+    BypassLaterTiers,
     /// Its replica redirects it to any other, which may lack a write that the first one has.
     ToAnyReplica,
 }
@@ -21,8 +21,8 @@ pub(crate) struct Detours(FxHashSet<(NamespaceIx, LocationIx, Detour)>);
 impl Detours {
     pub(super) fn new(case: &Case) -> Detours {
         let mut detours = FxHashSet::default();
-        for clients in &case.populations {
-            for detour in detours_of(case, clients) {
+        for clients in &case.client_groups {
+            for detour in detours_for(case, clients) {
                 detours.extend(clients.at.iter().map(|&at| (clients.namespace, at, detour)));
             }
         }
@@ -35,12 +35,12 @@ impl Detours {
     }
 }
 
-fn detours_of(case: &Case, clients: &Population) -> Vec<Detour> {
+fn detours_for(case: &Case, clients: &ClientGroup) -> Vec<Detour> {
     let namespace = &case.namespaces[clients.namespace];
     let mut detours = Vec::new();
 
     if clients.token.is_some() && namespace.tiers().count() > 1 {
-        detours.push(Detour::PastLaterTiers);
+        detours.push(Detour::BypassLaterTiers);
     }
 
     // If writes arrive in order, a replica that is further along in the log has all of them.

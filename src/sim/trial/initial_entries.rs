@@ -16,7 +16,7 @@ use edgelag_model::cache::WarmStart;
 use crate::event::CacheId;
 use crate::trial::Trial;
 use crate::trial::read_together::{LeadingKey, leading_key};
-use crate::trial::streams::Purpose;
+use crate::trial::streams::StreamLabel;
 
 impl Trial<'_> {
     /// What a cache needs to draw the initial entry of a key. `None` unless caches are filling
@@ -30,18 +30,18 @@ impl Trial<'_> {
     ) -> Option<WarmStart> {
         let mut since = self.filling_since(cache.namespace, now)?;
         if let Some(leading) = leading_key(self.case, cache, key)
-            && self.starts_in_step(cache, key, &leading)
+            && self.starts_in_phase(cache, key, &leading)
         {
             cache.namespace = leading.namespace;
             key = leading.key;
             since = since + leading.lead;
         }
 
-        let of_cache = self.cache_stream(cache, Purpose::InitialExpiry);
-        let mut rng_stream = of_cache.substream(u64::from(key.0));
+        let cache_stream = self.cache_stream(cache, StreamLabel::InitialExpiry);
+        let mut rng_stream = cache_stream.substream(u64::from(key.0));
         if let Some(sample) = &self.sample {
             // Otherwise the entry would expire at the same point of all windows.
-            rng_stream = rng_stream.substream(sample.start_of_window(now).label());
+            rng_stream = rng_stream.substream(sample.measurement_start(now).label());
         }
 
         let request_rate = self.request_rate(cache.namespace, cache.tier, cache.location, key);
@@ -53,26 +53,26 @@ impl Trial<'_> {
         })
     }
 
-    fn starts_in_step(&self, cache: CacheId, key: KeyId, leading: &LeadingKey) -> bool {
+    fn starts_in_phase(&self, cache: CacheId, key: KeyId, leading: &LeadingKey) -> bool {
         if leading.namespace == cache.namespace {
             return true;
         }
 
         let rate = self.request_rate(cache.namespace, cache.tier, cache.location, key);
         let stream = self
-            .cache_stream(cache, Purpose::InitialExpiry)
+            .cache_stream(cache, StreamLabel::InitialExpiry)
             .named("in step");
         stream.substream(key.0.into()).rng().random::<f64>()
-            < leading.chance_in_step(self.case, cache, rate)
+            < leading.in_phase_probability(self.case, cache, rate)
     }
 
     /// The random stream of a cache for a purpose. All locations that an upper cache serves get the
     /// same one.
-    pub(crate) fn cache_stream(&self, id: CacheId, purpose: Purpose) -> RngStream {
+    pub(crate) fn cache_stream(&self, id: CacheId, label: StreamLabel) -> RngStream {
         let namespace = &self.case.namespaces[id.namespace];
         let location = id.host(namespace);
 
-        purpose
+        label
             .nth(self.stream(namespace), id.tier as u16)
             .substream(self.streams.location(location))
             .substream(u64::from(id.sub_cache))

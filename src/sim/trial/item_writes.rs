@@ -8,15 +8,15 @@ use rand::RngExt;
 use edgelag_base::dist::standard_exponential;
 use edgelag_base::math::ln_1p;
 use edgelag_base::{KeyId, Rng, RngStream, Time};
-use edgelag_model::case::{Item, Sample, chance_of_any};
+use edgelag_model::case::{Item, SamplingPlan, occurrence_probability};
 
 use crate::trial::arrival::NextArrival;
-use crate::trial::writers::{ExpectedArrivals, Writers, draw_position};
+use crate::trial::writers::{ExpectedArrivals, Writers, draw_weighted_index};
 
 /// An item of a group of namespaces.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct GroupItem {
-    /// The position in [`Sample::items`].
+    /// The position in [`SamplingPlan::strata_index`].
     pub(super) group: usize,
     pub(super) item: Item,
 }
@@ -31,12 +31,12 @@ impl GroupItem {
 }
 
 /// The arrivals that all writers expect in each of some windows.
-pub(super) struct Windows<'a> {
-    plan: &'a Sample,
-    writers: Vec<WritersInWindows<'a>>,
+pub(super) struct WriteWindows<'a> {
+    plan: &'a SamplingPlan,
+    writers: Vec<WindowedWriters<'a>>,
 }
 
-struct WritersInWindows<'a> {
+struct WindowedWriters<'a> {
     writers: Writers<'a>,
     expected: Vec<ExpectedArrivals>,
 }
@@ -55,93 +55,108 @@ struct Source<'a> {
     mean: f64,
 }
 
-impl<'a> Windows<'a> {
+impl<'a> WriteWindows<'a> {
     /// Leaves out the writers whose keys shift during the day; their arrivals are drawn as usual.
-    pub(super) fn new(plan: &'a Sample, all: &[Writers<'a>], times: &[Range<Time>]) -> Windows<'a> {
-        let placed = all.iter().filter(|it| !it.clients.has_shifting_keys());
-        let writers = placed.map(|writers| WritersInWindows {
+    pub(super) fn new(
+        plan: &'a SamplingPlan,
+        all_writers: &[Writers<'a>],
+        times: &[Range<Time>],
+    ) -> WriteWindows<'a> {
+        let stationary_writers = all_writers
+            .iter()
+            .filter(|writers| !writers.clients.has_shifting_keys());
+        let writers = stationary_writers.map(|writers| WindowedWriters {
             writers: writers.clone(),
             expected: times
                 .iter()
-                .map(|it| writers.expected_in(it.clone()))
+                .map(|window| writers.expected_in(window.clone()))
                 .collect(),
         });
-        Windows {
+        WriteWindows {
             plan,
             writers: writers.collect(),
         }
     }
 
     /// The mean writes of an item per second.
-    pub(super) fn rate_of(&self, item: GroupItem) -> f64 {
+    pub(super) fn write_rate(&self, item: GroupItem) -> f64 {
         let rates = self
-            .keys_of(item)
-            .map(|(it, key)| it.writers.share_of(key) * it.writers.per_second());
+            .writer_key_pairs(item)
+            .map(|(entry, key)| entry.writers.key_write_fraction(key) * entry.writers.per_second());
         rates.sum()
     }
 
     /// The writes of an item in the windows at these positions.
-    pub(super) fn of(&self, item: GroupItem, windows: Range<usize>) -> ItemWrites<'_> {
+    pub(super) fn item_writes(&self, item: GroupItem, windows: Range<usize>) -> ItemWrites<'_> {
         let mut sources = Vec::new();
-        for (WritersInWindows { writers, expected }, key) in self.keys_of(item) {
-            let share = writers.share_of(key);
+        for (WindowedWriters { writers, expected }, key) in self.writer_key_pairs(item) {
+            let fraction = writers.key_write_fraction(key);
             sources.extend(expected[windows.clone()].iter().map(|expected| Source {
                 writers,
                 expected,
                 key,
-                mean: mean_events(writers, share * expected.total()),
+                mean: poisson_mean(writers, fraction * expected.total()),
             }));
         }
         ItemWrites { sources }
     }
 
     /// Each key of an item, with each population that writes to its namespace.
-    fn keys_of(&self, item: GroupItem) -> impl Iterator<Item = (&WritersInWindows<'a>, KeyId)> {
-        let sampled = |it: &WritersInWindows| &self.plan.namespaces[it.writers.clients.namespace];
-        let of_group = self
+    fn writer_key_pairs(
+        &self,
+        item: GroupItem,
+    ) -> impl Iterator<Item = (&WindowedWriters<'a>, KeyId)> {
+        let namespace_plan =
+            |entry: &WindowedWriters| &self.plan.namespaces[entry.writers.clients.namespace];
+        let group_writers = self
             .writers
             .iter()
-            .filter(move |it| sampled(it).items == item.group);
-        of_group.flat_map(move |it| sampled(it).keys_of(item.item).map(move |key| (it, key)))
+            .filter(move |entry| namespace_plan(entry).strata_index == item.group);
+        group_writers.flat_map(move |entry| {
+            namespace_plan(entry)
+                .item_keys(item.item)
+                .map(move |key| (entry, key))
+        })
     }
 }
 
 impl ItemWrites<'_> {
     /// The probability that there is any.
-    pub(super) fn chance(&self) -> f64 {
-        chance_of_any(self.mean())
+    pub(super) fn probability(&self) -> f64 {
+        occurrence_probability(self.mean())
     }
 
     /// Draws them, in order of time.
     pub(super) fn draw(&self, rng_stream: RngStream) -> Vec<NextArrival> {
         let mut rng = rng_stream.named("count").rng();
         let first = standard_exponential(&mut rng);
-        self.place(count_from(first, self.mean(), &mut rng), rng_stream)
+        self.draw_arrivals(count_from(first, self.mean(), &mut rng), rng_stream)
     }
 
     /// Draws them, given that there is at least one.
-    pub(super) fn draw_some(&self, rng_stream: RngStream) -> Vec<NextArrival> {
+    pub(super) fn draw_nonempty(&self, rng_stream: RngStream) -> Vec<NextArrival> {
         let mut rng = rng_stream.named("count").rng();
-        self.place(draw_positive_count(self.mean(), &mut rng), rng_stream)
+        self.draw_arrivals(draw_positive_count(self.mean(), &mut rng), rng_stream)
     }
 
     fn mean(&self) -> f64 {
         self.sources.iter().map(|source| source.mean).sum()
     }
 
-    fn place(&self, count: u64, parent: RngStream) -> Vec<NextArrival> {
+    fn draw_arrivals(&self, count: u64, parent: RngStream) -> Vec<NextArrival> {
         let mut rng = parent.named("places").rng();
         let mut writes = Vec::new();
         let mut has_written = vec![false; self.sources.len()];
         for nth in 0..count {
-            let position = draw_position(self.sources.iter().map(|source| source.mean), &mut rng);
+            let index =
+                draw_weighted_index(self.sources.iter().map(|source| source.mean), &mut rng);
             let Source {
                 writers,
                 expected,
                 key,
                 ..
-            } = self.sources[position];
-            if writers.is_periodic() && mem::replace(&mut has_written[position], true) {
+            } = self.sources[index];
+            if writers.is_periodic() && mem::replace(&mut has_written[index], true) {
                 continue;
             }
 
@@ -156,7 +171,7 @@ impl ItemWrites<'_> {
 
 /// The mean of a [`Source`] that expects these writes. For a periodic one, they are the probability of
 /// any event.
-fn mean_events(writers: &Writers, writes: f64) -> f64 {
+fn poisson_mean(writers: &Writers, writes: f64) -> f64 {
     if writers.is_periodic() {
         -ln_1p(-writes)
     } else {
@@ -166,7 +181,7 @@ fn mean_events(writers: &Writers, writes: f64) -> f64 {
 
 /// Draws a Poisson count with this mean, given that it is not zero.
 pub(super) fn draw_positive_count(mean: f64, rng: &mut Rng) -> u64 {
-    let first = -ln_1p(-rng.random::<f64>() * chance_of_any(mean));
+    let first = -ln_1p(-rng.random::<f64>() * occurrence_probability(mean));
     count_from(first, mean, rng)
 }
 

@@ -1,8 +1,8 @@
 //! How the clients of a population choose keys in one trial.
 
 use edgelag_base::{KeyId, LocationIx, Rng, RngStream, Time};
-use edgelag_model::case::{Case, Population};
-use edgelag_model::workload::{HomeKeys, KeyShare, OpKind, Popularity, Shuffle};
+use edgelag_model::case::{Case, ClientGroup};
+use edgelag_model::workload::{HomeKeys, KeyFraction, OpKind, Popularity, Shuffle};
 
 /// The choice of keys of one population.
 #[derive(Clone, Copy, Debug)]
@@ -23,7 +23,11 @@ pub(crate) struct KeyChoice<'a> {
 
 impl<'a> ClientKeys<'a> {
     /// `trial` is the root of all random streams of the trial.
-    pub(super) fn new(case: &'a Case, clients: &'a Population, trial: RngStream) -> ClientKeys<'a> {
+    pub(super) fn new(
+        case: &'a Case,
+        clients: &'a ClientGroup,
+        trial: RngStream,
+    ) -> ClientKeys<'a> {
         ClientKeys {
             reads: KeyChoice::new(case, clients, OpKind::Read, trial),
             writes: KeyChoice::new(case, clients, OpKind::Write, trial),
@@ -32,7 +36,7 @@ impl<'a> ClientKeys<'a> {
 
     /// The choice for operations of this kind.
     #[inline]
-    pub(crate) fn of(&self, kind: OpKind) -> &KeyChoice<'a> {
+    pub(crate) fn for_kind(&self, kind: OpKind) -> &KeyChoice<'a> {
         if kind == OpKind::Read {
             &self.reads
         } else {
@@ -44,11 +48,11 @@ impl<'a> ClientKeys<'a> {
 impl<'a> KeyChoice<'a> {
     fn new(
         case: &'a Case,
-        clients: &'a Population,
+        clients: &'a ClientGroup,
         kind: OpKind,
         trial: RngStream,
     ) -> KeyChoice<'a> {
-        let Some(own) = clients.keys_for(kind) else {
+        let Some(custom_keys) = clients.keys_for(kind) else {
             return KeyChoice {
                 popularity: case.namespaces[clients.namespace].catalog.popularity(),
                 order: None,
@@ -57,13 +61,13 @@ impl<'a> KeyChoice<'a> {
         };
 
         let rng_stream = trial.named("keys").named(&clients.name);
-        let order = own
+        let order = custom_keys
             .order
-            .map(|name| Shuffle::new(own.popularity.count(), rng_stream.named(name)));
+            .map(|name| Shuffle::new(custom_keys.popularity.count(), rng_stream.named(name)));
         KeyChoice {
-            popularity: &own.popularity,
+            popularity: &custom_keys.popularity,
             order,
-            home: own.home.as_ref(),
+            home: custom_keys.home.as_ref(),
         }
     }
 
@@ -84,7 +88,7 @@ impl<'a> KeyChoice<'a> {
     }
 
     /// The inverse of [`KeyChoice::key_at`].
-    pub(super) fn rank_of(&self, key: KeyId) -> u32 {
+    pub(super) fn rank(&self, key: KeyId) -> u32 {
         self.order
             .as_ref()
             .map_or(key.0, |order| order.position(key.0))
@@ -106,7 +110,7 @@ impl<'a> KeyChoice<'a> {
             return;
         }
 
-        self.popularity.sample_each(times, rngs, keys);
+        self.popularity.sample_batch(times, rngs, keys);
         if let Some(order) = &self.order {
             for key in keys.iter_mut() {
                 *key = KeyId(order.at(key.0));
@@ -115,21 +119,21 @@ impl<'a> KeyChoice<'a> {
     }
 
     /// The share of a key among the operations of all locations together, at time zero.
-    pub(crate) fn mean_share(&self, key: KeyId) -> f64 {
+    pub(crate) fn mean_fraction(&self, key: KeyId) -> f64 {
         match self.home {
-            Some(home) => home.mean_share(key),
-            None => self.share(key, Time::ZERO).everywhere,
+            Some(home) => home.mean_fraction(key),
+            None => self.fraction(key, Time::ZERO).everywhere,
         }
     }
 
     /// The share of a key among the operations at `now`.
-    pub(crate) fn share(&self, key: KeyId, now: Time) -> KeyShare {
+    pub(crate) fn fraction(&self, key: KeyId, now: Time) -> KeyFraction {
         if let Some(home) = self.home {
-            return home.share(key, now);
+            return home.fraction(key, now);
         }
 
-        KeyShare {
-            everywhere: self.popularity.share(KeyId(self.rank_of(key)), now),
+        KeyFraction {
+            everywhere: self.popularity.fraction(KeyId(self.rank(key)), now),
             at_home: None,
         }
     }

@@ -23,7 +23,7 @@ use rustc_hash::FxHashSet;
 use edgelag_base::{
     Duration, GarbageCollection, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time,
 };
-use edgelag_model::case::{Case, Delays, Namespace, Stream, TimeGrid};
+use edgelag_model::case::{Case, Delays, Namespace, TimeGrid, TrafficStream};
 use edgelag_model::faults::{Fault, Occurrence};
 use edgelag_model::network::{Leg, Network};
 use edgelag_model::replication::{Message, Participant};
@@ -33,12 +33,12 @@ use crate::trial::key_choice::ClientKeys;
 use crate::trial::request_rates::ReadRates;
 use crate::trial::sample::DrawnSample;
 use crate::trial::sampled_keys::SampledKeys;
-use crate::trial::streams::{Purpose, Streams};
-use crate::trial_error::{Excess, Overrun, TrialError};
+use crate::trial::streams::{StreamLabel, Streams};
+use crate::trial_error::{ExceededLimit, Overrun, TrialError};
 use value_sizes::ValueSizes;
 
 /// Number of events between two checks whether the trial has been canceled.
-pub(crate) const EVENTS_BETWEEN_CHECKS: u64 = 1 << 14;
+pub(crate) const CANCEL_CHECK_INTERVAL: u64 = 1 << 14;
 
 /// Progress callback. Receives the newly completed share of the work; the shares add up to 1.
 /// Returns whether to continue.
@@ -46,7 +46,7 @@ pub type OnProgress<'a> = dyn Fn(f64) -> bool + Sync + 'a;
 
 /// The operations of a trial that are simulated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Part {
+pub(crate) enum OpScope {
     Everything,
     /// Only writes; reads cannot influence them.
     Writes,
@@ -58,8 +58,8 @@ pub(crate) enum Part {
 pub(crate) struct Trial<'a> {
     pub(crate) case: &'a Case,
     pub(crate) number: u32,
-    /// [`Case::begins`], which reads all namespaces.
-    pub(crate) begins: Time,
+    /// [`Case::starts_at`], which reads all namespaces.
+    pub(crate) starts_at: Time,
     /// The root of all random streams of the trial.
     pub(crate) rng_stream: RngStream,
     pub(crate) streams: Streams,
@@ -70,7 +70,7 @@ pub(crate) struct Trial<'a> {
     /// The part of the traffic that is simulated; all of it if `None`.
     pub(crate) sample: Option<DrawnSample<'a>>,
     /// The weight of all keys if there is no sample: 1, except in tests of the counts.
-    pub(crate) weight_without_sample: u64,
+    pub(crate) default_weight: u64,
     /// How each population chooses among the keys of the sample; empty without one.
     pub(crate) sampled_keys: Vec<SampledKeys>,
     /// The keys whose reads some population thins.
@@ -97,21 +97,21 @@ impl<'a> Trial<'a> {
         let rng_stream = RngStream::for_trial(case.seed, number);
         let faults = draw_faults(case, rng_stream);
         let keys: Vec<ClientKeys> = case
-            .populations
+            .client_groups
             .iter()
             .map(|clients| ClientKeys::new(case, clients, rng_stream))
             .collect();
 
         let sample = DrawnSample::draw(case, &keys, rng_stream);
         let sampled_keys = match &sample {
-            Some(sample) => SampledKeys::for_populations(case, &keys, sample),
+            Some(sample) => SampledKeys::for_client_groups(case, &keys, sample),
             None => Vec::new(),
         };
 
         let mut hot_keys = FxHashSet::default();
-        for (clients, sampled) in case.populations.iter().zip(&sampled_keys) {
-            let of_crowds = clients.streams.iter().filter_map(Stream::key);
-            for key in sampled.hot.iter().map(|hot| hot.key).chain(of_crowds) {
+        for (clients, sampled) in case.client_groups.iter().zip(&sampled_keys) {
+            let crowd_keys = clients.streams.iter().filter_map(TrafficStream::key);
+            for key in sampled.hot.iter().map(|hot| hot.key).chain(crowd_keys) {
                 hot_keys.insert((clients.namespace, key));
             }
         }
@@ -125,13 +125,13 @@ impl<'a> Trial<'a> {
         Trial {
             case,
             number,
-            begins: case.begins(),
+            starts_at: case.starts_at(),
             rng_stream,
             streams: Streams::new(case, rng_stream),
             network: &case.network,
             keys,
             sample,
-            weight_without_sample: 1,
+            default_weight: 1,
             sampled_keys,
             hot_keys,
             read_rates: ReadRates::for_namespaces(case),
@@ -153,7 +153,7 @@ impl<'a> Trial<'a> {
     }
 
     /// Whether the caller has canceled the trial. Long loops within one event or draw check this
-    /// every [`EVENTS_BETWEEN_CHECKS`] rounds. They then end early, and the main loop reports the
+    /// every [`CANCEL_CHECK_INTERVAL`] rounds. They then end early, and the main loop reports the
     /// cancellation.
     pub(crate) fn is_canceled(&self) -> bool {
         !(self.on_progress)(0.0)
@@ -161,7 +161,7 @@ impl<'a> Trial<'a> {
 
     /// The error that stops this trial.
     #[cold]
-    pub(crate) fn overrun(&self, excess: Excess) -> TrialError {
+    pub(crate) fn overrun(&self, excess: ExceededLimit) -> TrialError {
         let case = match self.case.label.as_str() {
             "" => String::new(),
             label => format!(" of the case {label}"),
@@ -199,20 +199,20 @@ impl<'a> Trial<'a> {
     /// The purpose of the draw for the delay of a response: that of its request, if both take half
     /// of one round trip.
     #[inline]
-    pub(crate) fn response_purpose(
+    pub(crate) fn response_label(
         &self,
-        response: Purpose,
+        response: StreamLabel,
         leg: Leg,
         from: LocationIx,
         to: LocationIx,
-    ) -> Purpose {
+    ) -> StreamLabel {
         if !self.network.halves_round_trips(leg, to, from) {
             return response;
         }
         match response {
-            Purpose::CoordinatorDown => Purpose::CoordinatorUp,
-            Purpose::UpperDown => Purpose::UpperUp,
-            Purpose::FromReplica => Purpose::ToReplica,
+            StreamLabel::CoordinatorDown => StreamLabel::CoordinatorUp,
+            StreamLabel::UpperDown => StreamLabel::UpperUp,
+            StreamLabel::FromReplica => StreamLabel::ToReplica,
             _ => response,
         }
     }
@@ -225,10 +225,10 @@ impl<'a> Trial<'a> {
         leg: Leg,
         coordinator: LocationIx,
         replica: ReplicaIx,
-        exchange: RngStream,
+        replica_op: RngStream,
     ) -> Duration {
         let at = namespace.placement.at[replica];
-        let rng_stream = Purpose::ToReplica.nth(exchange, replica.0);
+        let rng_stream = StreamLabel::ToReplica.nth(replica_op, replica.0);
         self.network.delay(leg, coordinator, at, rng_stream)
     }
 
@@ -240,11 +240,11 @@ impl<'a> Trial<'a> {
         leg: Leg,
         replica: ReplicaIx,
         coordinator: LocationIx,
-        exchange: RngStream,
+        replica_op: RngStream,
     ) -> Duration {
         let at = namespace.placement.at[replica];
-        let purpose = self.response_purpose(Purpose::FromReplica, leg, at, coordinator);
-        let rng_stream = purpose.nth(exchange, replica.0);
+        let label = self.response_label(StreamLabel::FromReplica, leg, at, coordinator);
+        let rng_stream = label.nth(replica_op, replica.0);
         self.network.delay(leg, at, coordinator, rng_stream)
     }
 
@@ -255,10 +255,10 @@ impl<'a> Trial<'a> {
         namespace: &Namespace,
         coordinator: LocationIx,
         message: MemberMessage,
-        exchange: RngStream,
+        replica_op: RngStream,
     ) -> Duration {
         let leg = message.leg();
-        let rng_stream = message.delay_stream(exchange);
+        let rng_stream = message.delay_stream(replica_op);
 
         match (message.from, message.to) {
             (Participant::Coordinator, Participant::Replica(replica)) => {
@@ -269,7 +269,7 @@ impl<'a> Trial<'a> {
             }
             (Participant::Replica(from), Participant::Replica(to)) => {
                 let at = &namespace.placement.at;
-                let rng_stream = Purpose::Between
+                let rng_stream = StreamLabel::BetweenReplicas
                     .nth(rng_stream, from.0)
                     .substream(u64::from(to.0));
                 self.network.delay(leg, at[from], at[to], rng_stream)
@@ -301,18 +301,18 @@ fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
     let delays = case
         .namespace_indices()
         .map(|index| Delays::planned(case, index));
-    let wait = delays
+    let margin = delays
         .map(|delays| (delays.operation + delays.timeout) * 2)
         .max();
-    let busy = case.begins()
+    let active_period = case.starts_at()
         ..case
             .traffic_end()
-            .max(case.duration + wait.unwrap_or_default());
+            .max(case.duration + margin.unwrap_or_default());
 
     let mut occurrences = Vec::new();
     for (index, fault) in (0..=u16::MAX).zip(&case.faults) {
         let stream = fault_stream(case, root, fault);
-        occurrences.extend(fault.occurrences(index, stream, busy.clone()));
+        occurrences.extend(fault.occurrences(index, stream, active_period.clone()));
     }
     occurrences
 }
@@ -350,8 +350,8 @@ impl MemberMessage {
     }
 
     /// The random stream that decides whether the message is lost.
-    pub(crate) fn loss_stream(self, exchange: RngStream) -> RngStream {
-        self.delay_stream(exchange)
+    pub(crate) fn loss_stream(self, replica_op: RngStream) -> RngStream {
+        self.delay_stream(replica_op)
             .substream(self.leg() as u64)
             .substream(stream_label(self.from) << 32 | stream_label(self.to))
     }
@@ -359,11 +359,13 @@ impl MemberMessage {
     /// The random stream for the delay. It differs between messages that travel the same way in one
     /// exchange.
     #[inline]
-    fn delay_stream(self, exchange: RngStream) -> RngStream {
+    fn delay_stream(self, replica_op: RngStream) -> RngStream {
         match self.message {
-            Message::Apply => Purpose::Applied.of(exchange),
-            Message::ConfirmLeader | Message::LeaderConfirmed => Purpose::Confirmed.of(exchange),
-            _ => exchange,
+            Message::Apply => StreamLabel::Applied.stream(replica_op),
+            Message::ConfirmLeader | Message::LeaderConfirmed => {
+                StreamLabel::Confirmed.stream(replica_op)
+            }
+            _ => replica_op,
         }
     }
 }

@@ -7,11 +7,13 @@ use rand::RngExt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use edgelag_base::{NamespaceIx, Rng, RngStream, Time};
-use edgelag_model::case::{CacheGroup, Case, LossyPurge, RareWrites, Sample, chance_of_any};
+use edgelag_model::case::{
+    CacheGroup, Case, LossyPurge, RareWrites, SamplingPlan, occurrence_probability,
+};
 
 use crate::trial::arrival::NextArrival;
-use crate::trial::item_writes::{GroupItem, Windows, draw_positive_count, round_randomly};
-use crate::trial::writers::draw_position;
+use crate::trial::item_writes::{GroupItem, WriteWindows, draw_positive_count, round_randomly};
+use crate::trial::writers::draw_weighted_index;
 
 /// The items of one trial that are rarely written, or rarely lose a purge.
 #[derive(Default)]
@@ -22,12 +24,12 @@ pub(super) struct RareItems {
     /// Their weights where those are not the usual ones, by the position of the period.
     weights: FxHashMap<(GroupItem, usize), u64>,
     /// For the items that rarely lose a [`LossyPurge`]: all that they lose.
-    losses: FxHashMap<GroupItem, Vec<Loss>>,
+    losses: FxHashMap<GroupItem, Vec<PurgeLoss>>,
 }
 
 /// A purge that is lost for the commits of an item in some time. That lasts from one of its writes
 /// to the next, so it usually has one commit, and each commit has the true probability of a loss.
-struct Loss {
+struct PurgeLoss {
     purge: LossyPurge,
     times: Range<Time>,
 }
@@ -54,7 +56,7 @@ impl RareItems {
         at: Time,
     ) -> Option<bool> {
         let mut losses = self.losses.get(&item)?.iter();
-        Some(losses.any(|Loss { purge, times }| {
+        Some(losses.any(|PurgeLoss { purge, times }| {
             times.contains(&at) && purge.namespace == namespace && purge.caches == caches
         }))
     }
@@ -62,19 +64,19 @@ impl RareItems {
 
 /// Draws the [`RareItems`] of a trial, one item after the other.
 pub(super) struct Splitter<'a> {
-    plan: &'a Sample,
+    plan: &'a SamplingPlan,
     rule: RareWrites,
     /// The time of traffic in each period.
     times: &'a [Range<Time>],
-    windows: Windows<'a>,
+    windows: WriteWindows<'a>,
     /// By group.
     purges: Vec<Vec<LossyPurge>>,
     rng_stream: RngStream,
-    drawn: RareItems,
+    rare_items: RareItems,
 }
 
 /// What an item does in the window of one period.
-struct Visit {
+struct WindowDraw {
     period: usize,
     writes: Vec<NextArrival>,
     /// The factor on the weight of its window.
@@ -85,15 +87,15 @@ impl<'a> Splitter<'a> {
     /// `times` has the padded window of each period, which are also those of `windows`.
     pub(super) fn new(
         case: &Case,
-        plan: &'a Sample,
+        plan: &'a SamplingPlan,
         rule: RareWrites,
         times: &'a [Range<Time>],
-        windows: Windows<'a>,
+        windows: WriteWindows<'a>,
         rng_stream: RngStream,
     ) -> Splitter<'a> {
         let mut purges = vec![Vec::new(); plan.items.len()];
         for index in case.namespace_indices() {
-            purges[plan.namespaces[index].items].extend(case.lossy_purges(index));
+            purges[plan.namespaces[index].strata_index].extend(case.lossy_purges(index));
         }
 
         Splitter {
@@ -103,55 +105,58 @@ impl<'a> Splitter<'a> {
             windows,
             purges,
             rng_stream,
-            drawn: RareItems::default(),
+            rare_items: RareItems::default(),
         }
     }
 
     /// Decides about an item that stands for `stratum` items.
-    pub(super) fn add(&mut self, item: GroupItem, stratum: u64) {
-        let rate = self.windows.rate_of(item);
-        let hazard = self.purges[item.group].iter().map(|it| it.hazard).sum();
+    pub(super) fn add(&mut self, item: GroupItem, stratum_size: u64) {
+        let rate = self.windows.write_rate(item);
+        let hazard = self.purges[item.group]
+            .iter()
+            .map(|purge| purge.hazard)
+            .sum();
         let has_rare_losses = self.rule.has_rare_losses(rate, hazard);
         if !self.rule.is_rare(rate) && !has_rare_losses {
             return;
         }
 
         let mut rng = item.stream(self.rng_stream).rng();
-        let split_chance = self.rule.split_chance(rate, stratum as f64);
+        let split_probability = self.rule.split_probability(rate, stratum_size as f64);
         let mut losses = Vec::new();
         for first in (0..self.times.len()).step_by(2) {
-            let mut pair = self.draw_writes(item, split_chance, first, &mut rng);
+            let mut pair = self.draw_writes(item, split_probability, first, &mut rng);
             if has_rare_losses {
                 // At most one of the two loses a purge, so that their weights still add up.
-                let luck: f64 = rng.random();
-                for (visit, luck) in pair.iter_mut().zip([luck, 1.0 - luck]) {
-                    losses.extend(self.draw_losses(item, visit, luck, &mut rng));
+                let variate: f64 = rng.random();
+                for (draw, variate) in pair.iter_mut().zip([variate, 1.0 - variate]) {
+                    losses.extend(self.draw_losses(item, draw, variate, &mut rng));
                 }
             }
 
-            for Visit {
+            for WindowDraw {
                 period,
                 writes,
                 factor,
             } in pair
             {
-                self.drawn.writes.extend(writes);
+                self.rare_items.writes.extend(writes);
                 if factor != 1.0 {
-                    let usual = (self.plan.periods[period].weight * stratum) as f64;
-                    let weight = round_randomly(factor * usual, &mut rng);
-                    self.drawn.weights.insert((item, period), weight);
+                    let default_weight = (self.plan.periods[period].weight * stratum_size) as f64;
+                    let weight = round_randomly(factor * default_weight, &mut rng);
+                    self.rare_items.weights.insert((item, period), weight);
                 }
             }
         }
 
-        self.drawn.items.insert(item);
+        self.rare_items.items.insert(item);
         if has_rare_losses {
-            self.drawn.losses.insert(item, losses);
+            self.rare_items.losses.insert(item, losses);
         }
     }
 
     pub(super) fn finish(self) -> RareItems {
-        self.drawn
+        self.rare_items
     }
 
     /// Draws the writes of an item in the pair that begins with the period `first`. Without a
@@ -159,39 +164,41 @@ impl<'a> Splitter<'a> {
     fn draw_writes(
         &self,
         item: GroupItem,
-        split_chance: f64,
+        split_probability: f64,
         first: usize,
         rng: &mut Rng,
-    ) -> [Visit; 2] {
+    ) -> [WindowDraw; 2] {
         let periods = if rng.random() {
             [first, first + 1]
         } else {
             [first + 1, first]
         };
-        let mut pair = periods.map(|period| Visit {
+        let mut pair = periods.map(|period| WindowDraw {
             period,
             writes: Vec::new(),
             factor: 1.0,
         });
 
-        let in_window = |period| self.windows.of(item, period..period + 1);
-        let stream_of = |period| item.stream(self.rng_stream).substream(period as u64);
-        if split_chance == 0.0 {
-            for visit in &mut pair {
-                visit.writes = in_window(visit.period).draw(stream_of(visit.period));
+        let writes_in = |period| self.windows.item_writes(item, period..period + 1);
+        let stream_for = |period| item.stream(self.rng_stream).substream(period as u64);
+        if split_probability == 0.0 {
+            for draw in &mut pair {
+                draw.writes = writes_in(draw.period).draw(stream_for(draw.period));
             }
             return pair;
         }
 
         // At the peak of a day, a write can be likelier than the mean rate suggests.
-        let chances = periods.map(|period| in_window(period).chance());
-        let split_chance = split_chance.max(chances[0]).max(chances[1]);
-        if rng.random::<f64>() < split_chance {
+        let write_probabilities = periods.map(|period| writes_in(period).probability());
+        let split_probability = split_probability
+            .max(write_probabilities[0])
+            .max(write_probabilities[1]);
+        if rng.random::<f64>() < split_probability {
             // Each period has the write in only half of the splits.
             let [written, quiet] = &mut pair;
-            written.writes = in_window(written.period).draw_some(stream_of(written.period));
-            written.factor = 2.0 * chances[0] / split_chance;
-            quiet.factor = 2.0 * (1.0 - chances[1] / split_chance);
+            written.writes = writes_in(written.period).draw_nonempty(stream_for(written.period));
+            written.factor = 2.0 * write_probabilities[0] / split_probability;
+            quiet.factor = 2.0 * (1.0 - write_probabilities[1] / split_probability);
         }
         pair
     }
@@ -200,36 +207,36 @@ impl<'a> Splitter<'a> {
     fn draw_losses(
         &self,
         item: GroupItem,
-        visit: &mut Visit,
-        luck: f64,
+        draw: &mut WindowDraw,
+        variate: f64,
         rng: &mut Rng,
-    ) -> Vec<Loss> {
+    ) -> Vec<PurgeLoss> {
         let purges = &self.purges[item.group];
         let hazards = purges.iter().map(|purge| purge.hazard);
-        let expected = visit.writes.len() as f64 * hazards.clone().sum::<f64>();
+        let expected_losses = draw.writes.len() as f64 * hazards.clone().sum::<f64>();
 
         // As with writes, a loss is at most so likely that it counts once.
-        let true_chance = chance_of_any(expected);
-        let windows = visit.factor * self.rule.windows;
-        let chance = (windows * true_chance).min(0.5).max(true_chance);
-        if luck >= chance {
-            visit.factor *= (1.0 - true_chance) / (1.0 - chance);
+        let true_probability = occurrence_probability(expected_losses);
+        let windows = draw.factor * self.rule.windows;
+        let boosted_probability = (windows * true_probability).min(0.5).max(true_probability);
+        if variate >= boosted_probability {
+            draw.factor *= (1.0 - true_probability) / (1.0 - boosted_probability);
             return Vec::new();
         }
-        visit.factor *= true_chance / chance;
+        draw.factor *= true_probability / boosted_probability;
 
-        let window = &self.times[visit.period];
-        let start_of = |nth: usize| match visit.writes.get(nth) {
+        let window = &self.times[draw.period];
+        let interval_start = |nth: usize| match draw.writes.get(nth) {
             _ if nth == 0 => window.start,
             Some(write) => write.arrival.at,
             None => window.end,
         };
         let mut losses = Vec::new();
-        for _ in 0..draw_positive_count(expected, rng) {
-            let nth = rng.random_range(0..visit.writes.len());
-            losses.push(Loss {
-                purge: purges[draw_position(hazards.clone(), rng)],
-                times: start_of(nth)..start_of(nth + 1),
+        for _ in 0..draw_positive_count(expected_losses, rng) {
+            let nth = rng.random_range(0..draw.writes.len());
+            losses.push(PurgeLoss {
+                purge: purges[draw_weighted_index(hazards.clone(), rng)],
+                times: interval_start(nth)..interval_start(nth + 1),
             });
         }
         losses

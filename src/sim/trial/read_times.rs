@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use edgelag_base::math::ln;
 use edgelag_base::{Duration, NamespaceIx};
-use edgelag_model::case::{Case, Population};
+use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
 
 /// A delay that only one request in this many exceeds counts as impossible.
@@ -30,7 +30,7 @@ fn max_rate_at(case: &Case, station: &StationSpec) -> f64 {
         .collect();
 
     // Only a flow's first step knows its peak rate, so all steps count if one does.
-    let may_reach = |clients: &&Population| match clients.step {
+    let may_reach = |clients: &&ClientGroup| match clients.step {
         Some(step) => case.flows[step.flow]
             .steps
             .iter()
@@ -38,7 +38,7 @@ fn max_rate_at(case: &Case, station: &StationSpec) -> f64 {
         None => namespaces.contains(&clients.namespace),
     };
     let streams = case
-        .populations
+        .client_groups
         .iter()
         .filter(may_reach)
         .flat_map(|clients| &clients.streams);
@@ -48,10 +48,10 @@ fn max_rate_at(case: &Case, station: &StationSpec) -> f64 {
 /// Errs on the high side: it assumes that every operation needs every kind of service here, as a
 /// Poisson process of `max_rate` per second.
 fn slowest_read(station: &StationSpec, max_rate: f64) -> Duration {
-    let Some(read) = station.service.of(ServiceKind::ReplicaRead) else {
+    let Some(read) = station.service.get(ServiceKind::ReplicaRead) else {
         return Duration::ZERO;
     };
-    let slowest_service = read.rare(RARE_DELAY);
+    let slowest_service = read.tail_bound(RARE_DELAY);
     let Some(servers) = station.concurrency.map(f64::from) else {
         return slowest_service;
     };
@@ -61,18 +61,18 @@ fn slowest_read(station: &StationSpec, max_rate: f64) -> Duration {
         return slowest_service;
     }
 
-    let rare_work: f64 = ServiceKind::ALL
+    let tail_work: f64 = ServiceKind::ALL
         .into_iter()
-        .filter_map(|kind| station.service.of(kind))
-        .map(|service| service.rare(RARE_DELAY).as_secs_f64())
+        .filter_map(|kind| station.service.get(kind))
+        .map(|service| service.tail_bound(RARE_DELAY).as_secs_f64())
         .sum();
-    let spare_servers = servers - max_rate * rare_work;
+    let spare_servers = servers - max_rate * tail_work;
     if spare_servers <= 0.0 {
         return Duration::MAX;
     }
 
     // In an M/M/c queue with service time s, P(wait > t) ≤ exp(−t (c − λs) / s); see L. Kleinrock,
     // Queueing Systems, vol. 1, 1975. Requests that take at most s wait less.
-    let wait = rare_work * (1.0 + ln(RARE_DELAY) / spare_servers);
+    let wait = tail_work * (1.0 + ln(RARE_DELAY) / spare_servers);
     slowest_service + Duration::from_secs_f64(wait)
 }

@@ -7,9 +7,9 @@
 
 use edgelag_base::{Duration, KeyId, NamespaceIx};
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{Case, Flow, FlowStep, Population};
+use edgelag_model::case::{Case, ClientGroup, Flow, FlowStep};
 use edgelag_model::network::Leg;
-use edgelag_model::replication::ExchangeKind;
+use edgelag_model::replication::ReplicaOpKind;
 use edgelag_model::station::ServiceKind;
 use edgelag_model::workload::OpKind;
 
@@ -31,16 +31,16 @@ impl LeadingKey {
     /// Say its fetch takes δ longer. A visitor refills only the leading key with probability δλ, and
     /// the entry then escapes for good with about the same probability. So it stays in step for
     /// 1 / (δλ)² TTLs, and then needs TTL / δ of them to drift all the way around.
-    pub(super) fn chance_in_step(&self, case: &Case, cache: CacheId, rate: f64) -> f64 {
+    pub(super) fn in_phase_probability(&self, case: &Case, cache: CacheId, rate: f64) -> f64 {
         let leading = CacheId {
             namespace: self.namespace,
             ..cache
         };
-        let slip = (fetch_seconds(case, cache) - fetch_seconds(case, leading)).max(0.0);
+        let drift = (fetch_seconds(case, cache) - fetch_seconds(case, leading)).max(0.0);
 
         let rules = case.namespaces[cache.namespace].tier(cache.tier);
         let ttl = rules.map_or(0.0, |rules| rules.lifetimes().mean_uncapped.as_secs_f64());
-        1.0 / (1.0 + slip * rate * rate * ttl)
+        1.0 / (1.0 + drift * rate * rate * ttl)
     }
 }
 
@@ -55,22 +55,23 @@ fn fetch_seconds(case: &Case, cache: CacheId) -> f64 {
             .as_secs_f64()
     };
 
-    match (namespace.tier_behind(cache.tier), &namespace.upper) {
+    match (namespace.upstream_tier(cache.tier), &namespace.upper) {
         (Some(Tier::Upper), Some(upper)) => return round_trip(upper.location_for(from)),
         (Some(_), _) => return 0.0,
         (None, _) => {}
     }
 
     let mut seconds = 0.0;
-    for possible in namespace
-        .policy
-        .possible_routes(ExchangeKind::Read, from, &namespace.placement)
+    for candidate in
+        namespace
+            .policy
+            .possible_routes(ReplicaOpKind::Read, from, &namespace.placement)
     {
-        let at = possible.route.coordinator();
+        let at = candidate.route.coordinator();
         let service = namespace.read_station(at).and_then(|station| {
             case.stations[station].mean_service[ServiceKind::ReplicaRead as usize]
         });
-        seconds += possible.share * (round_trip(at) + service.unwrap_or(0.0));
+        seconds += candidate.fraction * (round_trip(at) + service.unwrap_or(0.0));
     }
     seconds
 }
@@ -79,8 +80,8 @@ fn fetch_seconds(case: &Case, cache: CacheId) -> f64 {
 pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<LeadingKey> {
     for flow in &case.flows {
         for (index, step) in flow.steps.iter().enumerate() {
-            let item = step.key.item_of(key);
-            if step.namespace != cache.namespace || step.key.of_item(item) != key {
+            let item = step.key.item_for(key);
+            if step.namespace != cache.namespace || step.key.for_item(item) != key {
                 continue;
             }
 
@@ -91,7 +92,7 @@ pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<Lea
                 {
                     return Some(LeadingKey {
                         namespace: earlier.namespace,
-                        key: earlier.key.of_item(item),
+                        key: earlier.key.for_item(item),
                         lead,
                     });
                 }
@@ -112,7 +113,7 @@ fn constant_wait(steps: &[FlowStep]) -> Option<Duration> {
 
 /// Whether two steps read different keys where the user is, through single caches with one TTL.
 fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
-    let ttl_of = |step: &FlowStep| {
+    let ttl_for = |step: &FlowStep| {
         let rules = case.namespaces[step.namespace].tier(cache.tier)?;
         let is_plain_read = step.kind == OpKind::Read && step.at.is_empty();
         if is_plain_read && rules.sub_caches == 1 {
@@ -124,22 +125,22 @@ fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> 
 
     !use_same_key(a, b)
         && (a.item_draw, a.keys) == (b.item_draw, b.keys)
-        && ttl_of(a).is_some()
-        && ttl_of(a) == ttl_of(b)
+        && ttl_for(a).is_some()
+        && ttl_for(a) == ttl_for(b)
 }
 
 /// Whether all clients at the location of a cache that read the key of either step read both.
 fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
     let reads_both = |flow: &Flow| {
-        [a, b].into_iter().all(|wanted| {
+        [a, b].into_iter().all(|target| {
             flow.steps
                 .iter()
                 .filter(|step| step.kind == OpKind::Read)
-                .any(|step| use_same_key(step, wanted))
+                .any(|step| use_same_key(step, target))
         })
     };
 
-    case.populations.iter().all(|clients| {
+    case.client_groups.iter().all(|clients| {
         let reads_one = reads_key(case, clients, a) || reads_key(case, clients, b);
         if !reads_one || !clients.at.contains(&cache.location) {
             return true;
@@ -151,16 +152,16 @@ fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowSte
 }
 
 /// Whether these clients read the key of a step. Those without `steps` use all keys.
-fn reads_key(case: &Case, clients: &Population, wanted: &FlowStep) -> bool {
+fn reads_key(case: &Case, clients: &ClientGroup, target: &FlowStep) -> bool {
     let has_gets = clients
         .streams
         .iter()
         .any(|stream| stream.gets_per_second() > 0.0);
-    let own_key = case.step_of(clients).map(|step| step.key);
+    let step_key = case.step_for(clients).map(|step| step.key);
 
-    clients.namespace == wanted.namespace
+    clients.namespace == target.namespace
         && has_gets
-        && own_key.is_none_or(|own| own.of == 1 || own == wanted.key)
+        && step_key.is_none_or(|key| key.keys_per_item == 1 || key == target.key)
 }
 
 fn use_same_key(a: &FlowStep, b: &FlowStep) -> bool {

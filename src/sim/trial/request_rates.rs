@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx};
+use edgelag_base::{ClientGroupIx, Duration, KeyId, LocationIx, NamespaceIx};
 use edgelag_model::cache::{Tier, TierSpec};
-use edgelag_model::case::{Case, Population};
-use edgelag_model::workload::{KeyShare, OpKind};
+use edgelag_model::case::{Case, ClientGroup};
+use edgelag_model::workload::{KeyFraction, OpKind};
 
 use crate::trial::Trial;
 
@@ -19,15 +19,15 @@ pub(super) struct ReadRates {
     /// By location, the reads that follow the popularity of the namespace.
     common: Vec<f64>,
     /// The reads of populations that choose keys in their own way.
-    own: Vec<PopulationRates>,
+    custom: Vec<ClientGroupRates>,
     /// The shortest interval at each location that polls.
     poll_intervals: BTreeMap<LocationIx, Duration>,
 }
 
 /// Operations per second of one kind and one population.
 #[derive(Clone)]
-struct PopulationRates {
-    population: PopulationIx,
+struct ClientGroupRates {
+    client_group: ClientGroupIx,
     kind: OpKind,
     by_location: Vec<f64>,
 }
@@ -37,17 +37,17 @@ impl ReadRates {
     pub(super) fn for_namespaces(case: &Case) -> Vec<ReadRates> {
         let no_reads = ReadRates {
             common: vec![0.0; case.locations.len()],
-            own: Vec::new(),
+            custom: Vec::new(),
             poll_intervals: BTreeMap::new(),
         };
         let mut rates = vec![no_reads; case.namespaces.len()];
-        for (position, clients) in case.populations.iter().enumerate() {
-            rates[clients.namespace].add(PopulationIx::from_position(position), clients);
+        for (position, clients) in case.client_groups.iter().enumerate() {
+            rates[clients.namespace].add(ClientGroupIx::from_position(position), clients);
         }
         rates
     }
 
-    fn add(&mut self, population: PopulationIx, clients: &Population) {
+    fn add(&mut self, client_group: ClientGroupIx, clients: &ClientGroup) {
         let streams = clients.streams.iter().filter(|stream| stream.is_regular());
         for stream in streams
             .clone()
@@ -62,10 +62,10 @@ impl ReadRates {
             }
         }
 
-        let has_own_keys = READING_KINDS
+        let has_custom_keys = READING_KINDS
             .iter()
             .any(|&kind| clients.keys_for(kind).is_some());
-        if !has_own_keys {
+        if !has_custom_keys {
             for stream in streams {
                 self.common[stream.location] += stream.gets_per_second();
             }
@@ -75,10 +75,10 @@ impl ReadRates {
         for kind in READING_KINDS {
             let mut by_location = vec![0.0; self.common.len()];
             for stream in streams.clone() {
-                by_location[stream.location] += stream.per_second * stream.mix.share(kind);
+                by_location[stream.location] += stream.per_second * stream.mix.fraction(kind);
             }
-            self.own.push(PopulationRates {
-                population,
+            self.custom.push(ClientGroupRates {
+                client_group,
                 kind,
                 by_location,
             });
@@ -89,19 +89,19 @@ impl ReadRates {
 /// The share of one key in each of the [`ReadRates`] of its namespace.
 pub(super) struct KeyReads<'a> {
     rates: &'a ReadRates,
-    common_share: f64,
-    /// In the order of [`ReadRates::own`].
-    own_shares: Vec<KeyShare>,
+    common_fraction: f64,
+    /// In the order of [`ReadRates::custom`].
+    custom_fractions: Vec<KeyFraction>,
 }
 
 impl KeyReads<'_> {
     /// Reads of the key per second at a location.
     pub(super) fn at(&self, location: LocationIx) -> f64 {
-        let mut own = 0.0;
-        for (rates, share) in self.rates.own.iter().zip(&self.own_shares) {
-            own += rates.by_location[location] * share.at(location);
+        let mut custom_rate = 0.0;
+        for (rates, fraction) in self.rates.custom.iter().zip(&self.custom_fractions) {
+            custom_rate += rates.by_location[location] * fraction.at(location);
         }
-        self.rates.common[location] * self.common_share + own
+        self.rates.common[location] * self.common_fraction + custom_rate
     }
 }
 
@@ -121,23 +121,23 @@ impl Trial<'_> {
     }
 
     /// How often a key is read when the simulation of its namespace begins.
-    pub(super) fn reads_of_key(&self, namespace: NamespaceIx, key: KeyId) -> KeyReads<'_> {
+    pub(super) fn key_reads(&self, namespace: NamespaceIx, key: KeyId) -> KeyReads<'_> {
         let spec = &self.case.namespaces[namespace];
         let rates = &self.read_rates[namespace];
-        let own_shares = rates
-            .own
+        let custom_fractions = rates
+            .custom
             .iter()
-            .map(|own| {
-                self.keys[own.population]
-                    .of(own.kind)
-                    .share(key, spec.begins)
+            .map(|group| {
+                self.keys[group.client_group]
+                    .for_kind(group.kind)
+                    .fraction(key, spec.starts_at)
             })
             .collect();
 
         KeyReads {
             rates,
-            common_share: spec.catalog.popularity().share(key, spec.begins),
-            own_shares,
+            common_fraction: spec.catalog.popularity().fraction(key, spec.starts_at),
+            custom_fractions,
         }
     }
 
@@ -153,12 +153,12 @@ impl Trial<'_> {
         let Some(rules) = spec.tier(tier) else {
             return 0.0;
         };
-        let reads = self.reads_of_key(namespace, key);
+        let reads = self.key_reads(namespace, key);
 
         // The requests of one location that have missed all tiers in front.
         let arriving_from = |location| {
-            let in_front = Tier::ALL.into_iter().take_while(|&other| other != tier);
-            in_front
+            let earlier_tiers = Tier::ALL.into_iter().take_while(|&other| other != tier);
+            earlier_tiers
                 .filter_map(|other| spec.tier(other))
                 .fold(reads.at(location), miss_rate)
         };

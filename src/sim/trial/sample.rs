@@ -7,26 +7,26 @@ use rand::RngExt;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{Duration, FlowIx, KeyId, NamespaceIx, Rng, RngStream, Time};
-use edgelag_model::case::{Band, CacheGroup, Case, Item, Population, Ranking, Sample};
+use edgelag_model::case::{Band, CacheGroup, Case, ClientGroup, Item, Ranking, SamplingPlan};
 use edgelag_model::workload::OpKind;
 
 use crate::counters::{Segmented, weighted};
 use crate::trial::Trial;
 use crate::trial::arrival::NextArrival;
-use crate::trial::item_writes::{GroupItem, ItemWrites, Windows, round_randomly};
+use crate::trial::item_writes::{GroupItem, ItemWrites, WriteWindows, round_randomly};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::rare_writes::{RareItems, Splitter};
-use crate::trial::writers::{Writers, is_notable_arrival};
+use crate::trial::writers::{Writers, may_predraw_arrival};
 
 /// The sample of one trial.
 pub(crate) struct DrawnSample<'a> {
-    pub(crate) plan: &'a Sample,
-    /// In the order of [`Sample::items`].
+    pub(crate) plan: &'a SamplingPlan,
+    /// In the order of [`SamplingPlan::items`].
     items: Vec<DrawnItems>,
     /// One for each period.
     windows: Vec<SamplingWindow>,
     /// When operations arrive, in order of time.
-    pub(crate) traffic: Vec<Traffic>,
+    pub(crate) traffic: Vec<ArrivalSpan>,
     rare: RareItems,
     rare_events: Vec<RareEvent<'a>>,
 }
@@ -80,7 +80,7 @@ struct RareEvent<'a> {
     /// The rare flow, or `None` for all other writes that are in flight when a fault starts.
     flow: Option<FlowIx>,
     times: Vec<Range<Time>>,
-    arrivals: Windows<'a>,
+    arrivals: WriteWindows<'a>,
     /// The largest weight of the windows that contain `times`.
     time_weight: f64,
 }
@@ -88,16 +88,16 @@ struct RareEvent<'a> {
 impl<'a> RareEvent<'a> {
     fn list(
         case: &Case,
-        plan: &'a Sample,
+        plan: &'a SamplingPlan,
         writers: &[Writers<'a>],
         windows: &[SamplingWindow],
     ) -> Vec<RareEvent<'a>> {
         let event = |flow, times: Vec<Range<Time>>, time_weight| {
-            let mut own = writers.to_vec();
-            own.retain(|writers| rare_flow_of(case, writers.clients) == flow);
+            let mut event_writers = writers.to_vec();
+            event_writers.retain(|writers| rare_flow_for(case, writers.clients) == flow);
             RareEvent {
                 flow,
-                arrivals: Windows::new(plan, &own, &times),
+                arrivals: WriteWindows::new(plan, &event_writers, &times),
                 times,
                 time_weight,
             }
@@ -109,18 +109,18 @@ impl<'a> RareEvent<'a> {
         }
         for &flow in &plan.rare_flows {
             let times = windows.iter().map(|window| window.times.clone()).collect();
-            let heaviest = windows.iter().map(|window| window.weight).fold(1, u64::max);
-            events.push(event(Some(flow), times, heaviest as f64));
+            let max_weight = windows.iter().map(|window| window.weight).fold(1, u64::max);
+            events.push(event(Some(flow), times, max_weight as f64));
         }
         events
     }
 
-    fn arrivals_of(&self, item: GroupItem) -> ItemWrites<'_> {
-        self.arrivals.of(item, 0..self.times.len())
+    fn arrivals_for(&self, item: GroupItem) -> ItemWrites<'_> {
+        self.arrivals.item_writes(item, 0..self.times.len())
     }
 }
 
-fn rare_flow_of(case: &Case, clients: &Population) -> Option<FlowIx> {
+fn rare_flow_for(case: &Case, clients: &ClientGroup) -> Option<FlowIx> {
     clients
         .step
         .map(|step| step.flow)
@@ -134,14 +134,14 @@ struct SamplingWindow {
 }
 
 /// A time without a gap in the arrivals: one or more windows with their margins.
-pub(crate) struct Traffic {
-    /// It can exceed the time in which a namespace's clients are active; see [`Traffic::within`].
+pub(crate) struct ArrivalSpan {
+    /// It can exceed the time in which a namespace's clients are active; see [`ArrivalSpan::within`].
     times: Range<Time>,
     /// The start of its first window. Until then, caches fill.
     measured_from: Time,
 }
 
-impl Traffic {
+impl ArrivalSpan {
     /// Returns the part of its time in which clients are `active`.
     pub(crate) fn within(&self, active: &Range<Time>) -> Range<Time> {
         self.times.start.max(active.start)..self.times.end.min(active.end)
@@ -168,16 +168,20 @@ impl<'a> DrawnSample<'a> {
         let mut sample = DrawnSample {
             plan,
             items,
-            traffic: with_margins(&windows, plan.margin),
+            traffic: arrival_spans(&windows, plan.margin),
             windows,
             rare: RareItems::default(),
             rare_events,
         };
 
         if let Some(rule) = plan.rare_writes {
-            let times: Vec<_> = sample.traffic.iter().map(|it| it.times.clone()).collect();
+            let times: Vec<_> = sample
+                .traffic
+                .iter()
+                .map(|span| span.times.clone())
+                .collect();
             writers.extend(Writers::periodic(case, keys));
-            let windows = Windows::new(plan, &writers, &times);
+            let windows = WriteWindows::new(plan, &writers, &times);
             let mut splitter =
                 Splitter::new(case, plan, rule, &times, windows, rng_stream.named("rare"));
             for (group, drawn) in sample.items.iter().enumerate() {
@@ -200,32 +204,32 @@ impl<'a> DrawnSample<'a> {
     }
 
     /// Whether [`DrawnSample::drawn_writes`] takes the place of the periodic writes of a key.
-    pub(crate) fn draws_periodic_writes_of(&self, namespace: NamespaceIx, key: KeyId) -> bool {
-        self.rare.contains(self.item_of(namespace, key))
+    pub(crate) fn replaces_periodic_writes(&self, namespace: NamespaceIx, key: KeyId) -> bool {
+        self.rare.contains(self.item_for(namespace, key))
     }
 
     /// Returns true if [`DrawnSample::drawn_writes`] takes the place of this Poisson arrival.
     pub(crate) fn replaces_arrival(
         &self,
         case: &Case,
-        clients: &Population,
+        clients: &ClientGroup,
         kind: OpKind,
         key: KeyId,
         at: Time,
     ) -> bool {
-        if !is_notable_arrival(case, clients, kind) {
+        if !may_predraw_arrival(case, clients, kind) {
             return false;
         }
 
-        let flow = rare_flow_of(case, clients);
+        let flow = rare_flow_for(case, clients);
         let covers = |event: &RareEvent| {
             event.flow == flow && event.times.iter().any(|times| times.contains(&at))
         };
-        let decided = self
+        let decided_events = self
             .drawn_item(clients.namespace, key)
             .map_or(0, |item| item.decided_events);
-        self.rare.contains(self.item_of(clients.namespace, key))
-            || self.rare_events[..decided].iter().any(covers)
+        self.rare.contains(self.item_for(clients.namespace, key))
+            || self.rare_events[..decided_events].iter().any(covers)
     }
 
     /// Whether the [`LossyPurge`](edgelag_model::case::LossyPurge) for a commit is lost; `None` if
@@ -238,54 +242,54 @@ impl<'a> DrawnSample<'a> {
         at: Time,
     ) -> Option<bool> {
         self.rare
-            .is_lost(self.item_of(namespace, key), namespace, caches, at)
+            .is_lost(self.item_for(namespace, key), namespace, caches, at)
     }
 
     /// The drawn keys of a namespace.
     pub(crate) fn keys(&self, namespace: NamespaceIx) -> impl Iterator<Item = KeyId> {
-        let sampled = self.plan.namespaces[namespace];
-        self.items[sampled.items]
+        let namespace_plan = self.plan.namespaces[namespace];
+        self.items[namespace_plan.strata_index]
             .in_order
             .iter()
-            .flat_map(move |&item| sampled.keys_of(item))
+            .flat_map(move |&item| namespace_plan.item_keys(item))
     }
 
     /// The share of the time with traffic that has passed at `now`.
-    pub(crate) fn share_of_traffic(&self, active: &Range<Time>, now: Time) -> f64 {
-        let mut passed = Duration::ZERO;
-        let mut all = Duration::ZERO;
-        for traffic in &self.traffic {
-            let Range { start, end } = traffic.within(active);
-            passed += now.min(end).since(start);
-            all += end.since(start);
+    pub(crate) fn elapsed_fraction(&self, active: &Range<Time>, now: Time) -> f64 {
+        let mut elapsed = Duration::ZERO;
+        let mut total = Duration::ZERO;
+        for span in &self.traffic {
+            let Range { start, end } = span.within(active);
+            elapsed += now.min(end).since(start);
+            total += end.since(start);
         }
-        passed.as_secs_f64() / all.as_secs_f64()
+        elapsed.as_secs_f64() / total.as_secs_f64()
     }
 
     /// The times without arrivals before each traffic.
     pub(crate) fn gaps(&self, active: &Range<Time>) -> Vec<Range<Time>> {
         let mut gaps = Vec::new();
-        let mut paused = active.start;
-        for traffic in &self.traffic {
-            let times = traffic.within(active);
-            if paused < times.start {
-                gaps.push(paused..times.start);
+        let mut gap_start = active.start;
+        for span in &self.traffic {
+            let times = span.within(active);
+            if gap_start < times.start {
+                gaps.push(gap_start..times.start);
             }
-            paused = times.end;
+            gap_start = times.end;
         }
         gaps
     }
 
-    fn item_of(&self, namespace: NamespaceIx, key: KeyId) -> GroupItem {
-        let sampled = &self.plan.namespaces[namespace];
+    fn item_for(&self, namespace: NamespaceIx, key: KeyId) -> GroupItem {
+        let namespace_plan = &self.plan.namespaces[namespace];
         GroupItem {
-            group: sampled.items,
-            item: Item(key.0 / sampled.keys_per_item),
+            group: namespace_plan.strata_index,
+            item: Item(key.0 / namespace_plan.keys_per_item),
         }
     }
 
     fn drawn_item(&self, namespace: NamespaceIx, key: KeyId) -> Option<DrawnItem> {
-        let GroupItem { group, item } = self.item_of(namespace, key);
+        let GroupItem { group, item } = self.item_for(namespace, key);
         self.items[group].by_item.get(&item).copied()
     }
 
@@ -301,8 +305,8 @@ impl<'a> DrawnSample<'a> {
         let Some(period) = self.measuring_period(at) else {
             return 0;
         };
-        let of_split = self.rare.weight(self.item_of(namespace, key), period);
-        of_split.unwrap_or_else(|| {
+        let split_weight = self.rare.weight(self.item_for(namespace, key), period);
+        split_weight.unwrap_or_else(|| {
             self.drawn_item(namespace, key)
                 .map_or(0, |item| item.weight_in(&self.windows[period]))
         })
@@ -310,40 +314,41 @@ impl<'a> DrawnSample<'a> {
 
     /// The position of the period in whose window an instant is measured, if any.
     fn measuring_period(&self, at: Time) -> Option<usize> {
-        let begun = self.windows.partition_point(|it| it.times.start <= at);
-        let period = begun.saturating_sub(1);
+        let started_count = self
+            .windows
+            .partition_point(|window| window.times.start <= at);
+        let period = started_count.saturating_sub(1);
         let window = &self.windows[period];
 
         // If all of the first or last period is measured, so is what precedes or follows it, as far
         // as a full trial would.
-        let is_outside = begun == 0 || (begun == self.windows.len() && at >= window.times.end);
+        let is_outside =
+            started_count == 0 || (started_count == self.windows.len() && at >= window.times.end);
         let is_measured = window.times.contains(&at) || (is_outside && window.weight == 1);
         is_measured.then_some(period)
     }
 
     /// The start of the first window of the traffic that runs at `at`.
-    pub(super) fn start_of_window(&self, at: Time) -> Time {
-        self.traffic_at(at).measured_from
+    pub(super) fn measurement_start(&self, at: Time) -> Time {
+        self.span_at(at).measured_from
     }
 
     /// The last traffic that has begun at `at`, or else the first.
-    fn traffic_at(&self, at: Time) -> &Traffic {
-        &self.traffic[self.traffic_position(at)]
+    fn span_at(&self, at: Time) -> &ArrivalSpan {
+        &self.traffic[self.span_index(at)]
     }
 
-    fn traffic_position(&self, at: Time) -> usize {
-        let begun = self
-            .traffic
-            .partition_point(|traffic| traffic.times.start <= at);
-        begun.saturating_sub(1)
+    fn span_index(&self, at: Time) -> usize {
+        let started_count = self.traffic.partition_point(|span| span.times.start <= at);
+        started_count.saturating_sub(1)
     }
 
     /// Returns how many keys a key represents around this time, if its rare writes are oversampled.
     fn split_key_weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> Option<f64> {
         // With rare writes, each period has its own stretch of traffic.
         self.plan.rare_writes?;
-        let period = self.traffic_position(at);
-        let weight = self.rare.weight(self.item_of(namespace, key), period)?;
+        let period = self.span_index(at);
+        let weight = self.rare.weight(self.item_for(namespace, key), period)?;
         Some(weight as f64 / self.windows[period].weight as f64)
     }
 }
@@ -355,7 +360,7 @@ impl Trial<'_> {
     pub(crate) fn weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
         match &self.sample {
             Some(sample) => sample.weight(namespace, key, at),
-            None => self.weight_without_sample,
+            None => self.default_weight,
         }
     }
 
@@ -365,14 +370,14 @@ impl Trial<'_> {
         let Case {
             warmup, duration, ..
         } = *self.case;
-        let everything = [SamplingWindow {
+        let full_window = [SamplingWindow {
             times: warmup..duration,
             weight: 1,
         }];
         let windows = self
             .sample
             .as_ref()
-            .map_or(&everything[..], |sample| &sample.windows);
+            .map_or(&full_window[..], |sample| &sample.windows);
 
         let mut exposure = Segmented::new(0, &self.grid);
         for window in windows {
@@ -392,7 +397,7 @@ impl Trial<'_> {
     pub(crate) fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         match &self.sample {
             Some(sample) => sample.key_weight(namespace, key),
-            None => self.weight_without_sample,
+            None => self.default_weight,
         }
     }
 
@@ -409,12 +414,12 @@ impl Trial<'_> {
     /// The end of the traffic that runs at `at`, without the cooldown. In a gap, that lies in the past.
     pub(crate) fn traffic_until(&self, at: Time) -> Time {
         match &self.sample {
-            Some(sample) => sample.traffic_at(at).times.end.min(self.case.duration),
+            Some(sample) => sample.span_at(at).times.end.min(self.case.duration),
             None => self.case.duration,
         }
     }
 
-    /// See [`Sample::unsampled_until`].
+    /// See [`SamplingPlan::unsampled_until`].
     #[inline]
     pub(crate) fn unsampled_until(&self) -> Time {
         self.sample
@@ -426,12 +431,12 @@ impl Trial<'_> {
     /// and while empty caches would flood the queues after one.
     pub(crate) fn queue_warm_up(&self, now: Time) -> Option<Range<Time>> {
         let sample = self.sample.as_ref()?;
-        let Traffic {
+        let ArrivalSpan {
             times,
             measured_from,
-        } = sample.traffic_at(now);
-        let start = if times.start <= self.begins {
-            self.case.queues_begin.max(self.begins)
+        } = sample.span_at(now);
+        let start = if times.start <= self.starts_at {
+            self.case.queues_start_at.max(self.starts_at)
         } else {
             (times.start + sample.plan.cache_fill_time).min(*measured_from)
         };
@@ -445,7 +450,7 @@ impl Trial<'_> {
         let end = self.case.traffic_times(namespace).end;
         self.sample
             .as_ref()
-            .map_or(end, |sample| sample.traffic_at(end).times.end.min(end))
+            .map_or(end, |sample| sample.span_at(end).times.end.min(end))
     }
 
     /// If the caches of a namespace are still filling at `now`, before time zero or before a
@@ -453,28 +458,28 @@ impl Trial<'_> {
     #[inline]
     pub(super) fn filling_since(&self, namespace: NamespaceIx, now: Time) -> Option<Time> {
         let Some(sample) = &self.sample else {
-            return (now < Time::ZERO).then(|| self.case.namespaces[namespace].begins);
+            return (now < Time::ZERO).then(|| self.case.namespaces[namespace].starts_at);
         };
 
-        let traffic = sample.traffic_at(now);
-        let times = traffic.within(&self.case.traffic_times(namespace));
-        (now < traffic.measured_from).then_some(times.start)
+        let span = sample.span_at(now);
+        let times = span.within(&self.case.traffic_times(namespace));
+        (now < span.measured_from).then_some(times.start)
     }
 }
 
 /// The requests of the full traffic for which a simulated one stands.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Copies {
+pub(crate) struct SampleWeightKey {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
     /// For how many requests of the same key it stands; at least 1.
     pub(crate) thinning: u64,
 }
 
-impl Copies {
+impl SampleWeightKey {
     /// Returns how many of them happen at the same instant, which is 1 without a sample.
     #[inline]
-    pub(crate) fn at_once(self, trial: &Trial, at: Time) -> u64 {
+    pub(crate) fn concurrent_weight(self, trial: &Trial, at: Time) -> u64 {
         if at < trial.unsampled_until() {
             return 1;
         }
@@ -492,7 +497,7 @@ impl Copies {
         {
             return keys * self.thinning as f64;
         }
-        self.at_once(trial, at) as f64
+        self.concurrent_weight(trial, at) as f64
     }
 
     /// Returns the keys of these requests if those are consecutive, and otherwise the simulated key.
@@ -517,14 +522,16 @@ impl Copies {
 impl DrawnItems {
     /// Draws the items of a group.
     fn draw(
-        plan: &Sample,
+        plan: &SamplingPlan,
         group: usize,
         keys: &[ClientKeys],
         events: &[RareEvent],
         parent: RngStream,
     ) -> DrawnItems {
         let rankings = plan.items[group].rankings.iter();
-        let orders: Vec<Order> = rankings.map(|ranking| Order::new(ranking, keys)).collect();
+        let orders: Vec<ItemOrder> = rankings
+            .map(|ranking| ItemOrder::new(ranking, keys))
+            .collect();
 
         let mut rng = parent.substream(group as u64).rng();
         let mut drawn = DrawnItems::default();
@@ -538,8 +545,8 @@ impl DrawnItems {
 
             for stratum in order.ranking.bands.iter().flat_map(Band::strata) {
                 let width = stratum.end - stratum.start;
-                let first = rng.random_range(0..width);
-                let represented = Stratum {
+                let offset = rng.random_range(0..width);
+                let extent = Stratum {
                     first: order.shuffled_by.is_none().then_some(stratum.start),
                     width,
                 };
@@ -547,10 +554,10 @@ impl DrawnItems {
                 // Each event needs an item of its own, and one more item has none of them.
                 let events = &events[..events.len().min(width as usize - 1)];
                 for nth in 0..=events.len() {
-                    if let Some(item) = owned_at(stratum.start + (first + nth as u32) % width) {
+                    if let Some(item) = owned_at(stratum.start + (offset + nth as u32) % width) {
                         drawn.add(
                             item,
-                            represented,
+                            extent,
                             &events[..nth],
                             events.get(nth),
                             parent,
@@ -574,7 +581,7 @@ impl DrawnItems {
         parent: RngStream,
         rng: &mut Rng,
     ) {
-        let chance = |event: &RareEvent| event.arrivals_of(item).chance();
+        let event_probability = |event: &RareEvent| event.arrivals_for(item).probability();
         let mut drawn = DrawnItem {
             stratum,
             weight: stratum.width.into(),
@@ -584,10 +591,10 @@ impl DrawnItems {
 
         // Rounding drops the items that would count for less than one operation.
         if drawn.decided_events > 0 {
-            let probability = forced.map_or(1.0, chance)
+            let probability = forced.map_or(1.0, event_probability)
                 * absent
                     .iter()
-                    .map(|event| 1.0 - chance(event))
+                    .map(|event| 1.0 - event_probability(event))
                     .product::<f64>();
             let scale = forced.map_or(1.0, |event| event.time_weight);
             drawn.weight = round_randomly(probability * drawn.weight * scale, rng) as f64 / scale;
@@ -602,23 +609,23 @@ impl DrawnItems {
         if let Some(event) = forced {
             let rng_stream = item.stream(parent.named("forced"));
             self.forced_arrivals
-                .extend(event.arrivals_of(item).draw_some(rng_stream));
+                .extend(event.arrivals_for(item).draw_nonempty(rng_stream));
         }
     }
 }
 
 /// A ranking with the shuffle that it has in this trial. Shuffled items have one key each.
-struct Order<'a> {
+struct ItemOrder<'a> {
     ranking: &'a Ranking,
     shuffled_by: Option<&'a KeyChoice<'a>>,
 }
 
-impl<'a> Order<'a> {
-    fn new(ranking: &'a Ranking, keys: &'a [ClientKeys<'a>]) -> Order<'a> {
+impl<'a> ItemOrder<'a> {
+    fn new(ranking: &'a Ranking, keys: &'a [ClientKeys<'a>]) -> ItemOrder<'a> {
         let chooser = ranking.shuffled_by;
-        Order {
+        ItemOrder {
             ranking,
-            shuffled_by: chooser.map(|chooser| keys[chooser.population].of(chooser.kind)),
+            shuffled_by: chooser.map(|chooser| keys[chooser.client_group].for_kind(chooser.kind)),
         }
     }
 
@@ -631,22 +638,22 @@ impl<'a> Order<'a> {
 
     fn width_at(&self, item: Item) -> u32 {
         let rank = match self.shuffled_by {
-            Some(choice) => choice.rank_of(KeyId(item.0)),
+            Some(choice) => choice.rank(KeyId(item.0)),
             None => item.0,
         };
         self.ranking.width_at(rank)
     }
 }
 
-fn draw_windows(plan: &Sample, rng_stream: RngStream) -> Vec<SamplingWindow> {
+fn draw_windows(plan: &SamplingPlan, rng_stream: RngStream) -> Vec<SamplingWindow> {
     let mut rng = rng_stream.rng();
     let mut windows = Vec::new();
     for period in &plan.periods {
         let length = period.window_length();
         // The padded windows of rare writes must not reach into other periods.
-        let spared = u64::from(plan.rare_writes.is_some());
-        let earlier = rng.random_range(spared..period.weight - spared);
-        let start = period.times.start + Duration::from_nanos(earlier * length.as_nanos());
+        let reserved_slots = u64::from(plan.rare_writes.is_some());
+        let slot = rng.random_range(reserved_slots..period.weight - reserved_slots);
+        let start = period.times.start + Duration::from_nanos(slot * length.as_nanos());
         windows.push(SamplingWindow {
             times: start..start + length,
             weight: period.weight,
@@ -657,18 +664,18 @@ fn draw_windows(plan: &Sample, rng_stream: RngStream) -> Vec<SamplingWindow> {
 
 /// The traffic that the windows need. It has no gap that is shorter than the margin, because old
 /// entries would survive it.
-fn with_margins(windows: &[SamplingWindow], margin: Duration) -> Vec<Traffic> {
-    let mut traffic: Vec<Traffic> = Vec::new();
+fn arrival_spans(windows: &[SamplingWindow], margin: Duration) -> Vec<ArrivalSpan> {
+    let mut spans: Vec<ArrivalSpan> = Vec::new();
     for window in windows {
         let start = window.times.start.earlier_by(margin);
         let end = window.times.end + margin;
-        match traffic.last_mut() {
+        match spans.last_mut() {
             Some(last) if start <= last.times.end + margin => last.times.end = end,
-            _ => traffic.push(Traffic {
+            _ => spans.push(ArrivalSpan {
                 times: start..end,
                 measured_from: window.times.start,
             }),
         }
     }
-    traffic
+    spans
 }

@@ -9,8 +9,8 @@ use rand_distr::Distribution;
 use rand_distr::weighted::WeightedAliasIndex;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Rng, Time};
-use edgelag_model::case::{Case, Population};
-use edgelag_model::workload::{KeyShare, OpKind};
+use edgelag_model::case::{Case, ClientGroup};
+use edgelag_model::workload::{KeyFraction, OpKind};
 
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::sample::DrawnSample;
@@ -32,7 +32,7 @@ pub(crate) struct SampledKeys {
 pub(crate) struct HotKey {
     pub(crate) key: KeyId,
     /// Its share of the reads of the population.
-    pub(crate) share: KeyShare,
+    pub(crate) fraction: KeyFraction,
 }
 
 /// The keys for one kind of operations.
@@ -46,21 +46,21 @@ pub(crate) struct SampledChoice {
 /// Keys that are drawn in proportion to their shares.
 struct KeyTable {
     keys: Vec<KeyId>,
-    positions: WeightedAliasIndex<f64>,
+    alias_index: WeightedAliasIndex<f64>,
     /// The sum of their shares.
-    share: f64,
+    fraction: f64,
 }
 
 /// The keys of a [`KeyTable`] with their shares, while they are collected.
 #[derive(Default)]
-struct KeyShares {
+struct KeyTableBuilder {
     keys: Vec<KeyId>,
-    shares: Vec<f64>,
+    fractions: Vec<f64>,
 }
 
 /// The keys of a sample with their shares under one popularity, and the choices made of them.
 struct Candidates {
-    shares: Vec<(KeyId, KeyShare)>,
+    fractions: Vec<(KeyId, KeyFraction)>,
     /// By the number of hot keys that they lack. Those are always the most popular ones.
     choices: BTreeMap<usize, Arc<SampledChoice>>,
 }
@@ -68,22 +68,22 @@ struct Candidates {
 impl SampledKeys {
     /// Those of each population. A choice takes memory for every key of the sample, so populations
     /// with the popularity of their namespace share theirs.
-    pub(super) fn for_populations(
+    pub(super) fn for_client_groups(
         case: &Case,
         keys: &[ClientKeys],
         sample: &DrawnSample,
     ) -> Vec<Self> {
         let mut shared = BTreeMap::new();
-        let mut all = Vec::new();
-        for (clients, keys) in case.populations.iter().zip(keys) {
-            all.push(SampledKeys::new(case, clients, keys, sample, &mut shared));
+        let mut per_group = Vec::new();
+        for (clients, keys) in case.client_groups.iter().zip(keys) {
+            per_group.push(SampledKeys::new(case, clients, keys, sample, &mut shared));
         }
-        all
+        per_group
     }
 
     fn new(
         case: &Case,
-        clients: &Population,
+        clients: &ClientGroup,
         keys: &ClientKeys,
         sample: &DrawnSample,
         shared: &mut BTreeMap<NamespaceIx, Candidates>,
@@ -91,46 +91,48 @@ impl SampledKeys {
         let mut sampled = SampledKeys::default();
         if case.draws_own_item(clients) {
             // All background reads go through `HotReads`, since the step has no arrivals.
-            let mut all = Candidates::new(sample.keys(clients.namespace), keys.of(OpKind::Read));
-            (sampled.hot, _) = all.split(&|_| true);
+            let mut candidates =
+                Candidates::new(sample.keys(clients.namespace), keys.for_kind(OpKind::Read));
+            (sampled.hot, _) = candidates.split(&|_| true);
             return sampled;
         }
 
-        let drawing = clients
+        let random_key_streams = clients
             .streams
             .iter()
-            .filter(|it| it.process.is_poisson() && it.key().is_none());
-        if clients.is_triggered() || drawing.clone().next().is_none() {
+            .filter(|stream| stream.process.is_poisson() && stream.key().is_none());
+        if clients.is_triggered() || random_key_streams.clone().next().is_none() {
             return sampled;
         }
 
-        let mut split = |kind: OpKind, is_hot: &dyn Fn(KeyShare) -> bool| {
-            let candidates = || Candidates::new(sample.keys(clients.namespace), keys.of(kind));
+        let mut split = |kind: OpKind, is_hot: &dyn Fn(KeyFraction) -> bool| {
+            let candidates =
+                || Candidates::new(sample.keys(clients.namespace), keys.for_kind(kind));
             if clients.keys_for(kind).is_some() {
                 return candidates().split(is_hot);
             }
-            let of_namespace = shared.entry(clients.namespace).or_insert_with(candidates);
-            of_namespace.split(is_hot)
+            let shared_candidates = shared.entry(clients.namespace).or_insert_with(candidates);
+            shared_candidates.split(is_hot)
         };
-        if clients.mix.share_of_writes() > 0.0 {
+        if clients.mix.write_fraction() > 0.0 {
             (_, sampled.writes) = split(OpKind::Write, &|_| false);
         }
-        if clients.mix.share(OpKind::Read) == 0.0 {
+        if clients.mix.fraction(OpKind::Read) == 0.0 {
             return sampled;
         }
 
         let mut reads_at = vec![0.0; case.locations.len()];
-        for stream in drawing {
+        for stream in random_key_streams {
             reads_at[stream.location] += stream.reads_per_second();
         }
-        let all_reads: f64 = reads_at.iter().sum();
+        let total_reads: f64 = reads_at.iter().sum();
 
-        let may_thin = case.may_thin_reads_of(clients);
-        let hot_rate = HOT_FACTOR * sample.plan.namespaces[clients.namespace].thinned_reads;
-        let is_hot = |share: KeyShare| {
-            let mut rate = all_reads * share.everywhere;
-            if let Some(home) = share.at_home {
-                rate += reads_at[home.location] * home.share;
+        let may_thin = case.may_thin_reads(clients);
+        let hot_rate = HOT_FACTOR * sample.plan.namespaces[clients.namespace].thinned_read_rate;
+        let is_hot = |fraction: KeyFraction| {
+            let mut rate = total_reads * fraction.everywhere;
+            if let Some(home) = fraction.at_home {
+                rate += reads_at[home.location] * home.fraction;
             }
             may_thin && rate >= hot_rate
         };
@@ -140,12 +142,12 @@ impl SampledKeys {
 
     /// Returns the fraction of a location's operations of this kind that use a sampled key.
     pub(crate) fn fraction_at(&self, kind: OpKind, location: LocationIx) -> f64 {
-        let hot: f64 = self.hot.iter().map(|hot| hot.share.at(location)).sum();
-        self.of(kind).share_at(location) + if kind == OpKind::Read { hot } else { 0.0 }
+        let hot: f64 = self.hot.iter().map(|hot| hot.fraction.at(location)).sum();
+        self.for_kind(kind).fraction_at(location) + if kind == OpKind::Read { hot } else { 0.0 }
     }
 
     /// The choice for operations of this kind.
-    pub(crate) fn of(&self, kind: OpKind) -> &SampledChoice {
+    pub(crate) fn for_kind(&self, kind: OpKind) -> &SampledChoice {
         if kind == OpKind::Read {
             &self.reads
         } else {
@@ -156,27 +158,27 @@ impl SampledKeys {
 
 impl Candidates {
     fn new(keys: impl Iterator<Item = KeyId>, choice: &KeyChoice) -> Candidates {
-        let shares = keys.map(|key| (key, choice.share(key, Time::ZERO)));
+        let fractions = keys.map(|key| (key, choice.fraction(key, Time::ZERO)));
         Candidates {
-            shares: shares.collect(),
+            fractions: fractions.collect(),
             choices: BTreeMap::new(),
         }
     }
 
     /// The hot keys, and the choice among all others.
-    fn split(&mut self, is_hot: &dyn Fn(KeyShare) -> bool) -> (Vec<HotKey>, Arc<SampledChoice>) {
+    fn split(&mut self, is_hot: &dyn Fn(KeyFraction) -> bool) -> (Vec<HotKey>, Arc<SampledChoice>) {
         let mut hot = Vec::new();
-        for &(key, share) in &self.shares {
-            if is_hot(share) {
-                hot.push(HotKey { key, share });
+        for &(key, fraction) in &self.fractions {
+            if is_hot(fraction) {
+                hot.push(HotKey { key, fraction });
             }
         }
 
         let others = self
-            .shares
+            .fractions
             .iter()
             .copied()
-            .filter(|&(_, share)| !is_hot(share));
+            .filter(|&(_, fraction)| !is_hot(fraction));
         let choice = self.choices.entry(hot.len());
         let choice = choice.or_insert_with(|| Arc::new(SampledChoice::new(others)));
         (hot, Arc::clone(choice))
@@ -184,22 +186,22 @@ impl Candidates {
 }
 
 impl SampledChoice {
-    fn new(keys: impl IntoIterator<Item = (KeyId, KeyShare)>) -> SampledChoice {
-        let mut everywhere = KeyShares::default();
-        let mut by_home: BTreeMap<LocationIx, KeyShares> = BTreeMap::new();
-        for (key, share) in keys {
-            everywhere.add(key, share.everywhere);
-            if let Some(home) = share.at_home {
+    fn new(keys: impl IntoIterator<Item = (KeyId, KeyFraction)>) -> SampledChoice {
+        let mut everywhere = KeyTableBuilder::default();
+        let mut by_home: BTreeMap<LocationIx, KeyTableBuilder> = BTreeMap::new();
+        for (key, fraction) in keys {
+            everywhere.add(key, fraction.everywhere);
+            if let Some(home) = fraction.at_home {
                 by_home
                     .entry(home.location)
                     .or_default()
-                    .add(key, home.share);
+                    .add(key, home.fraction);
             }
         }
 
         let mut at_home = BTreeMap::new();
-        for (location, shares) in by_home {
-            if let Some(table) = shares.into_table() {
+        for (location, fractions) in by_home {
+            if let Some(table) = fractions.into_table() {
                 at_home.insert(location, table);
             }
         }
@@ -210,36 +212,40 @@ impl SampledChoice {
     }
 
     /// The share of all operations at a location that use one of these keys, 0 to 1.
-    pub(crate) fn share_at(&self, location: LocationIx) -> f64 {
+    pub(crate) fn fraction_at(&self, location: LocationIx) -> f64 {
         let tables = self.everywhere.iter().chain(self.at_home.get(&location));
-        tables.map(|table| table.share).sum()
+        tables.map(|table| table.fraction).sum()
     }
 
-    /// Draws the key of an operation at a location; `None` if [`SampledChoice::share_at`] is 0.
+    /// Draws the key of an operation at a location; `None` if [`SampledChoice::fraction_at`] is 0.
     pub(crate) fn draw(&self, location: LocationIx, rng: &mut Rng) -> Option<KeyId> {
         let table = match (&self.everywhere, self.at_home.get(&location)) {
             (Some(everywhere), Some(home)) => {
-                let point = rng.random::<f64>() * (everywhere.share + home.share);
-                if point < home.share { home } else { everywhere }
+                let point = rng.random::<f64>() * (everywhere.fraction + home.fraction);
+                if point < home.fraction {
+                    home
+                } else {
+                    everywhere
+                }
             }
             (everywhere, home) => everywhere.as_ref().or(home)?,
         };
-        Some(table.keys[table.positions.sample(rng)])
+        Some(table.keys[table.alias_index.sample(rng)])
     }
 }
 
-impl KeyShares {
-    fn add(&mut self, key: KeyId, share: f64) {
+impl KeyTableBuilder {
+    fn add(&mut self, key: KeyId, fraction: f64) {
         self.keys.push(key);
-        self.shares.push(share);
+        self.fractions.push(fraction);
     }
 
     /// `None` if no key has a share.
     fn into_table(self) -> Option<KeyTable> {
         Some(KeyTable {
             keys: self.keys,
-            share: self.shares.iter().sum(),
-            positions: WeightedAliasIndex::new(self.shares).ok()?,
+            fraction: self.fractions.iter().sum(),
+            alias_index: WeightedAliasIndex::new(self.fractions).ok()?,
         })
     }
 }

@@ -7,9 +7,9 @@ use edgelag_model::case::Case;
 /// The purpose of a draw, as a label below the stream of an operation. Do not renumber: this would
 /// change all results.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Purpose {
+pub(crate) enum StreamLabel {
     /// Kind, key and sub-cache of the operation.
-    What = 1,
+    OpParams = 1,
     /// Delay from the client to its location.
     AccessUp = 2,
     /// Delay from the location to the client.
@@ -37,7 +37,7 @@ pub(crate) enum Purpose {
     /// The probes of a write.
     Probe = 14,
     /// The read whose visibility threshold is computed.
-    Threshold = 15,
+    TimeToVisibility = 15,
     /// Delay from the coordinator to a replica, by replica.
     ToReplica = 16,
     /// Delay from a replica to the coordinator, by replica.
@@ -52,13 +52,13 @@ pub(crate) enum Purpose {
     /// Another attempt at the step of a flow.
     RepeatedStep = 22,
     /// Delay between two replicas, by sender and receiver.
-    Between = 30,
+    BetweenReplicas = 30,
     /// The notice that a write has committed and can be applied.
     Applied = 31,
     /// The confirmation that a leader still leads.
     Confirmed = 32,
     /// Messages that travel in one batch.
-    Together = 33,
+    MessageBatch = 33,
     /// A retry of the operation.
     Retry = 34,
     /// The wait before a retry.
@@ -75,9 +75,9 @@ pub(crate) enum Purpose {
     Loss = 43,
     /// Delay from the client's location, which is down, to the location that serves the operation
     /// instead.
-    Elsewhere = 44,
+    ToFailover = 44,
     /// Delay from that location to the client's location.
-    ElsewhereBack = 45,
+    FromFailover = 45,
     /// A purge that is sent again.
     RepeatedPurge = 47,
     /// When collected purges are sent, and the draws of their batches.
@@ -89,7 +89,7 @@ pub(crate) enum Purpose {
     /// A hedged read.
     Hedge = 51,
     /// The location of an operation, if its trace row has none or its step has several.
-    Placed = 60,
+    Location = 60,
     /// Expiry of the entries that caches hold when the trial begins, by tier.
     InitialExpiry = 71,
     /// The sub-cache of an edge tier behind local caches.
@@ -97,7 +97,7 @@ pub(crate) enum Purpose {
     /// The time to live of a written value.
     Expiry = 73,
     /// A further key of a request for several keys.
-    FurtherKey = 74,
+    ExtraKey = 74,
     /// Delay of a change on its way to another namespace.
     ChangeLag = 75,
     /// When a stream of changes sends those that it has collected.
@@ -108,9 +108,9 @@ pub(crate) enum Purpose {
     Poll = 90,
 }
 
-impl Purpose {
+impl StreamLabel {
     /// The stream for this purpose below another stream.
-    pub(crate) const fn of(self, parent: RngStream) -> RngStream {
+    pub(crate) const fn stream(self, parent: RngStream) -> RngStream {
         parent.substream(self as u64)
     }
 
@@ -123,7 +123,7 @@ impl Purpose {
 /// The random streams of populations, and the labels of locations.
 pub(crate) struct Streams {
     locations: Vec<u64>,
-    populations: Vec<RngStream>,
+    client_groups: Vec<RngStream>,
 }
 
 impl Streams {
@@ -137,15 +137,15 @@ impl Streams {
             .collect();
 
         let clients = trial.named("clients");
-        let populations = case
-            .populations
+        let client_groups = case
+            .client_groups
             .iter()
-            .map(|population| clients.named(&population.name))
+            .map(|client_group| clients.named(&client_group.name))
             .collect();
 
         Streams {
             locations,
-            populations,
+            client_groups,
         }
     }
 
@@ -155,12 +155,12 @@ impl Streams {
     }
 
     /// The stream for the trace that a population replays.
-    pub(crate) fn replayed(&self, population: usize) -> RngStream {
-        self.populations[population].named("trace")
+    pub(crate) fn trace_replay(&self, client_group: usize) -> RngStream {
+        self.client_groups[client_group].named("trace")
     }
 
     /// The stream for the clients of a population at a location.
-    pub(crate) fn clients(&self, population: usize, location: LocationIx) -> RngStream {
-        self.populations[population].substream(self.location(location))
+    pub(crate) fn clients(&self, client_group: usize, location: LocationIx) -> RngStream {
+        self.client_groups[client_group].substream(self.location(location))
     }
 }

@@ -9,25 +9,25 @@ const PRECOMPUTED: usize = 1024;
 pub(crate) struct ValueSizes<'a> {
     namespace: &'a Namespace,
     stream: RngStream,
-    first: Vec<Bytes>,
+    precomputed: Vec<Bytes>,
 }
 
 impl<'a> ValueSizes<'a> {
     pub(super) fn new(namespace: &'a Namespace, stream: RngStream) -> ValueSizes<'a> {
-        let first = (0..namespace.catalog.count().min(PRECOMPUTED))
+        let precomputed = (0..namespace.catalog.count().min(PRECOMPUTED))
             .map(KeyId::from_position)
             .map(|key| namespace.catalog.size(key, stream))
             .collect();
         ValueSizes {
             namespace,
             stream,
-            first,
+            precomputed,
         }
     }
 
     #[inline]
     pub(crate) fn get(&self, key: KeyId) -> Bytes {
-        match self.first.get(key.index()) {
+        match self.precomputed.get(key.index()) {
             Some(&size) => size,
             None => self.namespace.catalog.size(key, self.stream),
         }

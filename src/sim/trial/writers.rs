@@ -4,15 +4,15 @@ use std::ops::Range;
 
 use rand::RngExt;
 
-use edgelag_base::{Duration, KeyId, PopulationIx, Rng, RngStream, Time};
-use edgelag_model::case::{Case, Namespace, Population, Stream};
+use edgelag_base::{ClientGroupIx, Duration, KeyId, Rng, RngStream, Time};
+use edgelag_model::case::{Case, ClientGroup, Namespace, TrafficStream};
 use edgelag_model::workload::{Mix, OpKind};
 
 use crate::trial::arrival::{Arrival, NextArrival, sub_cache};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 
 /// A rate that follows the day counts as constant for a quarter of an hour.
-const STEP_OF_A_DAY: Duration = Duration::from_secs(900);
+const DIURNAL_STEP: Duration = Duration::from_secs(900);
 /// Times of more than ten days have longer steps.
 const MAX_STEPS: u64 = 1_000;
 
@@ -20,13 +20,13 @@ const MAX_STEPS: u64 = 1_000;
 /// arrivals of a population, or its periodic ones at one location.
 #[derive(Clone)]
 pub(crate) struct Writers<'a> {
-    population: PopulationIx,
-    pub(crate) clients: &'a Population,
+    client_group: ClientGroupIx,
+    pub(crate) clients: &'a ClientGroup,
     namespace: &'a Namespace,
-    streams: Vec<&'a Stream>,
+    streams: Vec<&'a TrafficStream>,
     choice: KeyChoice<'a>,
     /// The share of their arrivals that lead to a write.
-    share: f64,
+    write_fraction: f64,
     /// The kinds of those arrivals.
     kinds: Mix,
 }
@@ -34,59 +34,70 @@ pub(crate) struct Writers<'a> {
 impl<'a> Writers<'a> {
     /// Those of a case with Poisson arrivals. `keys` has the choices of all populations.
     pub(crate) fn poisson(case: &'a Case, keys: &[ClientKeys<'a>]) -> Vec<Writers<'a>> {
-        let is_poisson = |it: &&Stream| it.is_regular() && it.process.is_poisson();
+        let is_poisson =
+            |stream: &&TrafficStream| stream.is_regular() && stream.process.is_poisson();
 
-        let mut all = Vec::new();
-        for (position, clients) in case.populations.iter().enumerate() {
-            let population = PopulationIx::from_position(position);
+        let mut writers = Vec::new();
+        for (position, clients) in case.client_groups.iter().enumerate() {
+            let client_group = ClientGroupIx::from_position(position);
             let streams = clients.streams.iter().filter(is_poisson);
-            all.extend(Writers::new(case, population, streams, &keys[population]));
+            writers.extend(Writers::new(
+                case,
+                client_group,
+                streams,
+                &keys[client_group],
+            ));
         }
-        all
+        writers
     }
 
     /// Those of a case with periodic arrivals.
     pub(crate) fn periodic(case: &'a Case, keys: &[ClientKeys<'a>]) -> Vec<Writers<'a>> {
-        let is_periodic = |it: &&Stream| it.process.period().is_some();
+        let is_periodic = |stream: &&TrafficStream| stream.process.period().is_some();
 
-        let mut all = Vec::new();
-        for (position, clients) in case.populations.iter().enumerate() {
-            let population = PopulationIx::from_position(position);
+        let mut writers = Vec::new();
+        for (position, clients) in case.client_groups.iter().enumerate() {
+            let client_group = ClientGroupIx::from_position(position);
             for stream in clients.streams.iter().filter(is_periodic) {
-                all.extend(Writers::new(case, population, [stream], &keys[population]));
+                writers.extend(Writers::new(
+                    case,
+                    client_group,
+                    [stream],
+                    &keys[client_group],
+                ));
             }
         }
-        all
+        writers
     }
 
     fn new(
         case: &'a Case,
-        population: PopulationIx,
-        streams: impl IntoIterator<Item = &'a Stream>,
+        client_group: ClientGroupIx,
+        streams: impl IntoIterator<Item = &'a TrafficStream>,
         keys: &ClientKeys<'a>,
     ) -> Option<Writers<'a>> {
-        let clients = &case.populations[population];
+        let clients = &case.client_groups[client_group];
         let streams: Vec<_> = streams
             .into_iter()
-            .filter(|it| it.per_second > 0.0)
+            .filter(|stream| stream.per_second > 0.0)
             .collect();
         if streams.is_empty() || clients.is_triggered() {
             return None;
         }
 
-        let writes = |kind| f64::from(is_notable_arrival(case, clients, kind));
-        let keys_of = case
-            .step_of(clients)
+        let write_indicator = |kind| f64::from(may_predraw_arrival(case, clients, kind));
+        let key_kind = case
+            .step_for(clients)
             .map_or(OpKind::Write, |step| step.kind);
-        let shares = OpKind::ALL.map(|kind| clients.mix.share(kind) * writes(kind));
+        let fractions = OpKind::ALL.map(|kind| clients.mix.fraction(kind) * write_indicator(kind));
         Some(Writers {
-            population,
+            client_group,
             clients,
             namespace: &case.namespaces[clients.namespace],
             streams,
-            choice: *keys.of(keys_of),
-            share: shares.iter().sum(),
-            kinds: clients.mix.reweighted(writes)?,
+            choice: *keys.for_kind(key_kind),
+            write_fraction: fractions.iter().sum(),
+            kinds: clients.mix.reweighted(write_indicator)?,
         })
     }
 
@@ -95,18 +106,18 @@ impl<'a> Writers<'a> {
     }
 
     /// The share of all their arrivals that lead to a write of this key.
-    pub(crate) fn share_of(&self, key: KeyId) -> f64 {
-        let share = self.choice.share(key, Time::ZERO);
-        if share.at_home.is_none() {
-            return self.share * share.everywhere;
+    pub(crate) fn key_write_fraction(&self, key: KeyId) -> f64 {
+        let fraction = self.choice.fraction(key, Time::ZERO);
+        if fraction.at_home.is_none() {
+            return self.write_fraction * fraction.everywhere;
         }
 
         let rate: f64 = self
             .streams
             .iter()
-            .map(|stream| stream.per_second * share.at(stream.location))
+            .map(|stream| stream.per_second * fraction.at(stream.location))
             .sum();
-        self.share * rate / self.per_second()
+        self.write_fraction * rate / self.per_second()
     }
 
     /// Their mean arrivals per second, of all kinds and keys.
@@ -122,12 +133,12 @@ impl<'a> Writers<'a> {
         rng_stream: RngStream,
         rng: &mut Rng,
     ) -> NextArrival {
-        let share = self.choice.share(key, Time::ZERO);
+        let fraction = self.choice.fraction(key, Time::ZERO);
         let rates = self
             .streams
             .iter()
-            .map(|stream| stream.process.rate_at(at) * share.at(stream.location));
-        let stream = self.streams[draw_position(rates, rng)];
+            .map(|stream| stream.process.rate_at(at) * fraction.at(stream.location));
+        let stream = self.streams[draw_weighted_index(rates, rng)];
 
         NextArrival {
             arrival: Arrival {
@@ -137,7 +148,7 @@ impl<'a> Writers<'a> {
                 sub_cache: sub_cache(self.namespace, rng_stream),
                 kind: self.kinds.sample(rng),
             },
-            population: self.population,
+            client_group: self.client_group,
             location: stream.location,
         }
     }
@@ -145,8 +156,12 @@ impl<'a> Writers<'a> {
     /// Their arrivals of all kinds and keys in a time.
     pub(crate) fn expected_in(&self, times: Range<Time>) -> ExpectedArrivals {
         let nanos = times.end.since(times.start).as_nanos();
-        let steps = if self.streams.iter().any(|it| it.process.follows_day()) {
-            nanos.div_ceil(STEP_OF_A_DAY.as_nanos()).min(MAX_STEPS)
+        let steps = if self
+            .streams
+            .iter()
+            .any(|stream| stream.process.has_daily_cycle())
+        {
+            nanos.div_ceil(DIURNAL_STEP.as_nanos()).min(MAX_STEPS)
         } else {
             1
         };
@@ -154,16 +169,16 @@ impl<'a> Writers<'a> {
 
         let mut sum = 0.0;
         let mut arrivals = vec![sum];
-        let mut middle = times.end.earlier_by(step.half());
+        let mut midpoint = times.end.earlier_by(step.half());
         for _ in 0..steps {
             let rate: f64 = self
                 .streams
                 .iter()
-                .map(|it| it.process.rate_at(middle))
+                .map(|stream| stream.process.rate_at(midpoint))
                 .sum();
             sum += rate * step.as_secs_f64();
             arrivals.push(sum);
-            middle = middle.earlier_by(step);
+            midpoint = midpoint.earlier_by(step);
         }
 
         ExpectedArrivals {
@@ -176,7 +191,7 @@ impl<'a> Writers<'a> {
 
 /// Returns true if a sample may draw such an arrival in advance: a write, a flow with a write, or
 /// a rare flow.
-pub(crate) fn is_notable_arrival(case: &Case, clients: &Population, kind: OpKind) -> bool {
+pub(crate) fn may_predraw_arrival(case: &Case, clients: &ClientGroup, kind: OpKind) -> bool {
     match clients.step {
         Some(step) => {
             case.flows[step.flow].writing_steps().next().is_some() || case.oversamples(step.flow)
@@ -186,11 +201,14 @@ pub(crate) fn is_notable_arrival(case: &Case, clients: &Population, kind: OpKind
 }
 
 /// Draws a position with a probability in proportion to its weight; 0 if all weights are zero.
-pub(super) fn draw_position(weights: impl Iterator<Item = f64> + Clone, rng: &mut Rng) -> usize {
-    let mut left = rng.random::<f64>() * weights.clone().sum::<f64>();
+pub(super) fn draw_weighted_index(
+    weights: impl Iterator<Item = f64> + Clone,
+    rng: &mut Rng,
+) -> usize {
+    let mut remaining = rng.random::<f64>() * weights.clone().sum::<f64>();
     let is_reached = |weight: f64| {
-        left -= weight;
-        left < 0.0
+        remaining -= weight;
+        remaining < 0.0
     };
     weights.into_iter().position(is_reached).unwrap_or(0)
 }
@@ -213,10 +231,10 @@ impl ExpectedArrivals {
     pub(crate) fn time_before(&self, arrivals: f64) -> Option<Time> {
         let next = self.arrivals.partition_point(|&sum| sum <= arrivals);
         let whole_steps = next.checked_sub(1)?;
-        let passed = self.arrivals[whole_steps];
-        let reached = self.arrivals.get(next)?;
+        let lower = self.arrivals[whole_steps];
+        let upper = self.arrivals.get(next)?;
 
-        let steps = whole_steps as f64 + (arrivals - passed) / (reached - passed);
+        let steps = whole_steps as f64 + (arrivals - lower) / (upper - lower);
         let before = self.step.mul_f64(steps);
         Some(self.end.earlier_by(before))
     }

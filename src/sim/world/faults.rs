@@ -11,19 +11,19 @@ use crate::trace::StepKind;
 
 impl World<'_> {
     /// Routes the beginning, the detection or the end of the occurrence with this index.
-    pub(super) fn change_fault(&mut self, index: u32, phase: FaultPhase) {
+    pub(super) fn handle_fault_phase(&mut self, index: u32, phase: FaultPhase) {
         let case = self.context.trial.case;
         let Some(faults) = &mut self.context.faults else {
             return;
         };
         let occurrence = faults.occurrences[index as usize];
         let fault = &case.faults[usize::from(occurrence.fault)];
-        faults.change(index, fault, phase);
+        faults.transition(index, fault, phase);
 
         if let FaultEffect::Site {
             at, caches_only, ..
         } = &fault.effect
-            && phase == FaultPhase::Begins
+            && phase == FaultPhase::Starts
         {
             for &location in at {
                 self.crash_caches(location, *caches_only);
@@ -40,7 +40,7 @@ impl World<'_> {
         }
 
         for namespace in case.namespace_indices() {
-            self.observe(|observers, view| observers.faults_change(view, namespace));
+            self.observe(|observers, view| observers.on_faults_changed(view, namespace));
         }
         self.adapt_to_faults();
     }
@@ -48,18 +48,18 @@ impl World<'_> {
     /// With `caches_only`, replicas stay up, and so do the clients of namespaces without edge caches.
     fn crash_caches(&mut self, location: LocationIx, caches_only: bool) {
         for namespace in self.context.trial.case.namespace_indices() {
-            let is_closed = !caches_only || self.groups[namespace].spec.edge.is_some();
-            let tiers: &[Tier] = if is_closed {
+            let is_unavailable = !caches_only || self.groups[namespace].spec.edge.is_some();
+            let tiers: &[Tier] = if is_unavailable {
                 &Tier::ALL
             } else {
                 &[Tier::Upper]
             };
 
             self.caches(namespace).crash(location, tiers);
-            if is_closed {
+            if is_unavailable {
                 self.replicas(namespace).fail_waiting(location);
                 self.context
-                    .note_for_all_keys(namespace, StepKind::Emptied { at: location });
+                    .record_namespace_step(namespace, StepKind::Emptied { at: location });
             }
             self.route_effects();
         }
@@ -93,7 +93,7 @@ impl World<'_> {
         self.replicas(namespace).apply_membership_change(change);
         self.route_effects();
 
-        self.observe(|observers, view| observers.faults_change(view, namespace));
+        self.observe(|observers, view| observers.on_faults_changed(view, namespace));
         self.adapt_to_faults();
     }
 
@@ -113,6 +113,6 @@ impl World<'_> {
         for namespace in self.context.trial.case.namespace_indices() {
             self.replicas(namespace).update_log();
         }
-        self.clients().review_all_hot_reads();
+        self.clients().redraw_all_hot_reads();
     }
 }

@@ -1,7 +1,7 @@
 //! The end of a trial: collects its measurements.
 
 use super::World;
-use crate::counters::Observations;
+use crate::counters::TrialResult;
 use crate::faults::Faults;
 use crate::meter::Meter;
 use crate::session::history::History;
@@ -15,13 +15,13 @@ impl World<'_> {
     pub(crate) fn run_to_end(
         mut self,
         on_progress: &OnProgress,
-    ) -> Result<Option<Observations>, TrialError> {
+    ) -> Result<Option<TrialResult>, TrialError> {
         self.run(on_progress)?;
-        Ok((!self.has_given_up()).then(|| self.finish()))
+        Ok((!self.needs_rerun()).then(|| self.finish()))
     }
 
     /// Returns all measurements of the trial.
-    pub(crate) fn finish(mut self) -> Observations {
+    pub(crate) fn finish(mut self) -> TrialResult {
         let history = self.take_history();
         self.finish_with(&history)
     }
@@ -51,10 +51,10 @@ impl World<'_> {
     }
 
     /// Returns all measurements; `history` is the result of [`World::take_history`].
-    pub(crate) fn finish_with(mut self, history: &History) -> Observations {
+    pub(crate) fn finish_with(mut self, history: &History) -> TrialResult {
         assert!(self.clients.is_idle());
         assert!(self.caches.is_idle());
-        assert!(!self.exchanges.has_waiting_requester());
+        assert!(!self.replica_ops.has_waiting_requester());
 
         let trial = self.context.trial;
         count_session_violations(trial, &mut self.groups, &mut self.meters, history);
@@ -63,9 +63,9 @@ impl World<'_> {
         }
         self.caches.count_contents(trial, &mut self.meters);
 
-        let namespaces: Vec<_> = self.meters.into_iter().map(Meter::into_tally).collect();
-        let mut observations = Observations {
-            unknown_queue: self.stations.unknown_queue(trial, &namespaces),
+        let namespaces: Vec<_> = self.meters.into_iter().map(Meter::into_counters).collect();
+        let mut result = TrialResult {
+            unknown_queue: self.stations.unmodeled_queue(trial, &namespaces),
             fingerprint: self.context.fingerprint,
             events: self.context.events,
             faults: self
@@ -74,15 +74,15 @@ impl World<'_> {
                 .as_deref()
                 .map_or_else(Vec::new, Faults::periods),
             namespaces,
-            flows: self.clients.flows.tallies,
+            flows: self.clients.flows.counters,
             egress: self.stations.egress(),
-            stations: self.stations.into_tallies(),
+            stations: self.stations.into_counters(),
             exposure: trial.exposure(),
             stopped_by: None,
         };
         if let Some(observers) = self.observers {
-            observers.report(trial, &mut observations);
+            observers.report(trial, &mut result);
         }
-        observations
+        result
     }
 }

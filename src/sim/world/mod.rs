@@ -8,7 +8,7 @@ use crate::cache::tiers::KeyOrder;
 use crate::change_streams::ChangeStreams;
 use crate::client::Clients;
 use crate::client::arrivals::ArrivalQueue;
-use crate::client::selection::Selection;
+use crate::client::selection::OpFilter;
 use crate::context::Context;
 use crate::effect::Effects;
 use crate::event_queue::Priority;
@@ -18,10 +18,10 @@ use crate::group::commits::retention::RetentionRules;
 use crate::meter::Meter;
 use crate::observer::Observers;
 use crate::priority;
-use crate::replica::Exchanges;
+use crate::replica::ReplicaOps;
 use crate::server::station::Stations;
 use crate::trial::arrival::NextArrival;
-use crate::trial::{EVENTS_BETWEEN_CHECKS, OnProgress, Part, Trial};
+use crate::trial::{CANCEL_CHECK_INTERVAL, OnProgress, OpScope, Trial};
 use crate::trial_error::TrialError;
 
 mod faults;
@@ -34,7 +34,7 @@ pub(crate) struct World<'a> {
     pub(crate) clients: Clients,
     pub(crate) caches: Caches<'a>,
     pub(crate) groups: Vec<ReplicaGroup<'a>>,
-    pub(crate) exchanges: Exchanges,
+    pub(crate) replica_ops: ReplicaOps,
     change_streams: ChangeStreams,
     pub(crate) stations: Stations<'a>,
     pub(crate) meters: Vec<Meter<'a>>,
@@ -45,84 +45,80 @@ pub(crate) struct World<'a> {
 
 /// Whether events or arrivals may remain after a batch of them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Batch {
-    MoreToDo,
-    Last,
+enum BatchStatus {
+    Pending,
+    Done,
 }
 
 /// Construction.
 impl<'a> World<'a> {
-    pub(crate) fn new(trial: &'a Trial<'a>, part: Part) -> World<'a> {
-        World::with_selection(trial, part, Selection::Part(part))
+    pub(crate) fn new(trial: &'a Trial<'a>, scope: OpScope) -> World<'a> {
+        World::with_filter(trial, scope, OpFilter::Scope(scope))
     }
 
     /// Creates a world in which everything that happens to one key is the same as in the whole
     /// trial. Leaves out the reads of all other keys if they cannot influence it.
     pub(crate) fn for_key(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) -> World<'a> {
         if !trial.case.keys_are_independent() {
-            return World::new(trial, Part::Everything);
+            return World::new(trial, OpScope::Everything);
         }
-        World::with_reads_of(trial, namespace, key)
+        World::with_key_reads(trial, namespace, key)
     }
 
     /// Creates a world with all writes, and the reads of one key.
-    pub(crate) fn with_reads_of(
+    pub(crate) fn with_key_reads(
         trial: &'a Trial<'a>,
         namespace: NamespaceIx,
         key: KeyId,
     ) -> World<'a> {
-        let selection = Selection::ReadsOf(namespace, key);
+        let filter = OpFilter::TargetKey(namespace, key);
         World {
             observers: None,
-            ..World::with_selection(trial, Part::Everything, selection)
+            ..World::with_filter(trial, OpScope::Everything, filter)
         }
     }
 
-    pub(crate) fn with_selection(
-        trial: &'a Trial<'a>,
-        part: Part,
-        selection: Selection,
-    ) -> World<'a> {
+    pub(crate) fn with_filter(trial: &'a Trial<'a>, scope: OpScope, filter: OpFilter) -> World<'a> {
         let case = trial.case;
-        let retention = (part == Part::Everything).then(|| RetentionRules::new(trial));
+        let retention = (scope == OpScope::Everything).then(|| RetentionRules::new(trial));
         let groups = case
             .namespace_indices()
             .map(|index| ReplicaGroup::new(trial, index, retention))
             .collect();
 
-        let mut world = World::idle(trial, part, groups);
+        let mut world = World::idle(trial, scope, groups);
         world.stations = Stations::new(trial);
-        world.observers = Observers::new(trial, part);
-        if part == Part::Everything {
-            let everywhere: Vec<LocationIx> = (0..case.locations.len())
+        world.observers = Observers::new(trial, scope);
+        if scope == OpScope::Everything {
+            let all_locations: Vec<LocationIx> = (0..case.locations.len())
                 .map(LocationIx::from_position)
                 .collect();
             world
                 .caches
-                .restart(trial, &everywhere, KeyOrder::Interleaved);
+                .restart(trial, &all_locations, KeyOrder::Interleaved);
         }
 
         world.context.faults = Faults::new(trial);
         world.context.schedule_faults();
-        world.clients.arrivals = ArrivalQueue::from_selection(trial, selection);
-        world.clients().start(selection);
+        world.clients.arrivals = ArrivalQueue::from_filter(trial, filter);
+        world.clients().start(filter);
         world
     }
 
     /// A world without arrivals, servers, faults or observers, in which no location has caches yet.
     pub(crate) fn idle(
         trial: &'a Trial<'a>,
-        part: Part,
+        scope: OpScope,
         groups: Vec<ReplicaGroup<'a>>,
     ) -> World<'a> {
         let case = trial.case;
-        let arrivals = ArrivalQueue::new(trial, Vec::new(), Selection::Part(part));
+        let arrivals = ArrivalQueue::new(trial, Vec::new(), OpFilter::Scope(scope));
         World {
-            context: Context::new(trial, part),
+            context: Context::new(trial, scope),
             clients: Clients::new(case, &trial.grid, arrivals),
             caches: Caches::new(case),
             groups,
-            exchanges: Exchanges::default(),
+            replica_ops: ReplicaOps::default(),
             change_streams: ChangeStreams::default(),
             stations: Stations::default(),
             meters: case
@@ -139,30 +135,30 @@ impl<'a> World<'a> {
 impl World<'_> {
     /// Runs until no events and no arrivals remain, or until the world gives up.
     pub(crate) fn run(&mut self, on_progress: &OnProgress) -> Result<(), TrialError> {
-        let mut reported = 0.0;
+        let mut last_progress = 0.0;
         loop {
-            let batch = self.run_batch();
-            if batch == Batch::Last {
+            let status = self.run_batch();
+            if status == BatchStatus::Done {
                 for group in &mut self.groups {
                     group.check_final_versions();
                 }
             }
 
             // The queues of an execution that has given up mean nothing.
-            let has_given_up = self.has_given_up();
-            if !has_given_up {
+            let needs_rerun = self.needs_rerun();
+            if !needs_rerun {
                 self.check_limits()?;
             }
 
-            let is_over = batch == Batch::Last || has_given_up;
-            let progress = if is_over { 1.0 } else { self.progress() };
-            if !on_progress(progress - reported) {
+            let is_done = status == BatchStatus::Done || needs_rerun;
+            let progress = if is_done { 1.0 } else { self.progress() };
+            if !on_progress(progress - last_progress) {
                 return Err(TrialError::Canceled);
             }
-            if is_over {
+            if is_done {
                 return Ok(());
             }
-            reported = progress;
+            last_progress = progress;
         }
     }
 
@@ -175,34 +171,34 @@ impl World<'_> {
 
     /// Whether a freed version was needed, so that the trial has to be repeated without garbage
     /// collection.
-    pub(crate) fn has_given_up(&self) -> bool {
+    pub(crate) fn needs_rerun(&self) -> bool {
         self.groups
             .iter()
             .any(|group| group.commits.has_freed_too_early())
-            || self.meters.iter().any(|meter| meter.needs_freed)
+            || self.meters.iter().any(|meter| meter.needs_freed_commit)
     }
 
-    /// Handles up to [`EVENTS_BETWEEN_CHECKS`] events and arrivals.
-    fn run_batch(&mut self) -> Batch {
-        for _ in 0..EVENTS_BETWEEN_CHECKS {
+    /// Handles up to [`CANCEL_CHECK_INTERVAL`] events and arrivals.
+    fn run_batch(&mut self) -> BatchStatus {
+        for _ in 0..CANCEL_CHECK_INTERVAL {
             if !self.step() {
-                return Batch::Last;
+                return BatchStatus::Done;
             }
         }
-        Batch::MoreToDo
+        BatchStatus::Pending
     }
 
     /// The share of the simulated time that has passed, at most 1.
     fn progress(&self) -> f64 {
         let trial = self.context.trial;
         if let Some(sample) = &trial.sample {
-            return sample.share_of_traffic(
-                &(trial.begins..trial.case.traffic_end()),
+            return sample.elapsed_fraction(
+                &(trial.starts_at..trial.case.traffic_end()),
                 self.context.now(),
             );
         }
 
-        let seconds_until = |time: Time| time.since(trial.begins).as_secs_f64();
+        let seconds_until = |time: Time| time.since(trial.starts_at).as_secs_f64();
         (seconds_until(self.context.now()) / seconds_until(trial.case.traffic_end())).min(1.0)
     }
 
@@ -221,7 +217,7 @@ impl World<'_> {
         };
 
         if priority >= priority::READ_RESPONSE {
-            self.context.reads_begun = at;
+            self.context.reads_started_at = at;
         }
         if is_arrival_first {
             self.handle_next_arrival();
@@ -234,11 +230,11 @@ impl World<'_> {
     /// The time and the priority of the next arrival, to compare with those of the next event.
     #[inline(always)]
     fn next_arrival(&self) -> Option<(Time, Priority)> {
-        let (at, priority) = self.clients.arrivals.next()?;
+        let (at, priority) = self.clients.arrivals.peek()?;
         // Rows of a trace with the same time begin in order, so a write waits for the read in the
         // row before it.
-        if at == self.context.reads_begun {
-            return Some((at, priority::READ_BEGINS));
+        if at == self.context.reads_started_at {
+            return Some((at, priority::READ_STARTS));
         }
         Some((at, priority))
     }
@@ -258,7 +254,7 @@ impl World<'_> {
         // Most often, all of them use the same cache.
         for run in arrivals.chunk_by(NextArrival::shares_cache_with) {
             let first = &run[0];
-            let namespace = self.context.trial.case.populations[first.population].namespace;
+            let namespace = self.context.trial.case.client_groups[first.client_group].namespace;
             if let Some(cache) =
                 self.caches.tiers[namespace].first(first.location, first.arrival.sub_cache)
             {

@@ -1,23 +1,23 @@
 //! Hands each event and effect to its subsystems.
 
 use edgelag_base::{Failure, NamespaceIx};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 
 use super::World;
 use crate::cache::CacheHandler;
-use crate::change_streams::{Change, stream_of_change};
+use crate::change_streams::{Change, change_rng_stream};
 use crate::client::ClientHandler;
 use crate::effect::{Commit, Effect};
 use crate::event::{Event, Requester};
 use crate::hold::Hold;
-use crate::observer::{Observers, View};
+use crate::observer::{Observers, TrialView};
 use crate::oracle::ResponseSource;
 use crate::replica::ReplicaHandler;
 use crate::request_record::WriteTags;
 use crate::requests::StartedWrite;
 use crate::server::task::Job;
 use crate::session::history::Record;
-use crate::trace::{RequestTrace, StepKind};
+use crate::trace::{StepKind, TraceId};
 
 /// What each subsystem may touch.
 impl<'a> World<'a> {
@@ -53,7 +53,7 @@ impl<'a> World<'a> {
         ReplicaHandler {
             operations: self.clients.operations(self.context.trial),
             group: &mut self.groups[namespace],
-            exchanges: &mut self.exchanges,
+            replica_ops: &mut self.replica_ops,
             context: &mut self.context,
             stations: &mut self.stations,
             meter: &mut self.meters[namespace],
@@ -62,18 +62,18 @@ impl<'a> World<'a> {
     }
 
     #[inline(always)]
-    fn replicas_of(&mut self, exchange: &Hold) -> ReplicaHandler<'_, 'a> {
-        self.replicas(self.exchanges.namespace_of(exchange.id()))
+    fn replicas_for(&mut self, replica_op: &Hold) -> ReplicaHandler<'_, 'a> {
+        self.replicas(self.replica_ops.namespace(replica_op.id()))
     }
 
     /// Lets the observers, if there are any, look at the trial.
     #[inline]
-    pub(crate) fn observe(&mut self, notify: impl FnOnce(&mut Observers, &View)) {
+    pub(crate) fn observe(&mut self, notify: impl FnOnce(&mut Observers, &TrialView)) {
         let Some(observers) = &mut self.observers else {
             return;
         };
 
-        let view = View {
+        let view = TrialView {
             context: &self.context,
             groups: &self.groups,
             tiers: &self.caches.tiers,
@@ -90,21 +90,23 @@ impl World<'_> {
             Event::Client(event) => self.clients().handle(event),
             Event::Cache(namespace, event) => self.caches(namespace).handle(event),
             Event::AtCoordinator(hold) => self
-                .replicas_of(&hold)
+                .replicas_for(&hold)
                 .resume(hold, ReplicaHandler::reach_coordinator),
-            Event::AtMember(hold, at, message) => self
-                .replicas_of(&hold)
-                .resume(hold, |replicas, id| replicas.reach_member(id, at, message)),
+            Event::AtMember(hold, at, message) => {
+                self.replicas_for(&hold).resume(hold, |replicas, id| {
+                    replicas.reach_participant(id, at, message)
+                })
+            }
             Event::AtRequester(hold) => self
-                .replicas_of(&hold)
+                .replicas_for(&hold)
                 .resume(hold, ReplicaHandler::receive_response),
             Event::RequestTimeout(hold) => self
-                .replicas_of(&hold)
+                .replicas_for(&hold)
                 .resume(hold, |replicas, id| replicas.fail(id, Failure::TimedOut)),
             Event::Observer(event) => {
                 self.observe(|observers, view| observers.handle_event(view, event));
             }
-            Event::ComputedRead(id) => self.exchanges.computed.deliver(id, &mut self.effects),
+            Event::ComputedRead(id) => self.replica_ops.computed.deliver(id, &mut self.effects),
             Event::ReplayDue(namespace, replica) => {
                 self.replicas(namespace).replay_due_writes(replica);
             }
@@ -121,7 +123,7 @@ impl World<'_> {
                 }
             }
             Event::Membership(namespace, change) => self.change_membership(namespace, change),
-            Event::Fault { occurrence, phase } => self.change_fault(occurrence, phase),
+            Event::Fault { occurrence, phase } => self.handle_fault_phase(occurrence, phase),
             Event::ConnectionsResume { fault } => self.resume_connections(fault),
         }
     }
@@ -130,27 +132,29 @@ impl World<'_> {
     pub(crate) fn route_effects(&mut self) {
         while let Some(effect) = self.effects.pop() {
             match effect {
-                Effect::ReadCache(op) => self.caches(self.clients.namespace_of(op)).read(op),
+                Effect::ReadCache(op) => self.caches(self.clients.namespace_for(op)).read(op),
                 Effect::ReadReplicas(read) => self.replicas(read.request.namespace).read(read),
-                Effect::Write(op) => self.replicas(self.clients.namespace_of(op)).write(op),
+                Effect::Write(op) => self.replicas(self.clients.namespace_for(op)).write(op),
                 Effect::Probe(probe) => self.caches(probe.namespace).probe(probe),
 
                 Effect::FromReplicas(requester, result) => self.route_result(requester, result),
                 Effect::AttachPosition(op, position) => {
                     self.clients().attach_position(op, position);
                 }
-                Effect::Respond(op, snapshot, source) => {
-                    self.clients().respond(op, snapshot, source);
+                Effect::Respond(op, response, source) => {
+                    self.clients().respond(op, response, source);
                 }
                 Effect::Probed(probe, version) => {
-                    self.observe(|observers, view| observers.probed(view, probe, version));
+                    self.observe(|observers, view| {
+                        observers.handle_probe_result(view, probe, version)
+                    });
                 }
 
-                Effect::ServeHit(cache, waiter, snapshot, source) => self
+                Effect::ServeHit(cache, waiter, response, source) => self
                     .caches(cache.namespace)
-                    .serve_hit(cache, waiter, snapshot, source),
-                Effect::Relay(cache, front, snapshot) => {
-                    self.caches(cache.namespace).relay(cache, front, snapshot);
+                    .serve_hit(cache, waiter, response, source),
+                Effect::Relay(cache, front, response) => {
+                    self.caches(cache.namespace).relay(cache, front, response);
                 }
                 Effect::RequestKey(flow, nth) => self.clients().request_key(flow, nth),
 
@@ -166,7 +170,9 @@ impl World<'_> {
                     self.route_issued(namespace, write, tags.as_deref());
                 }
                 Effect::Applied(namespace, applied) => {
-                    self.observe(|observers, view| observers.applied(view, namespace, &applied));
+                    self.observe(|observers, view| {
+                        observers.on_version_applied(view, namespace, &applied)
+                    });
                 }
                 Effect::Committed(commit) => self.route_commit(&commit),
             }
@@ -174,17 +180,17 @@ impl World<'_> {
     }
 
     #[inline]
-    fn route_result(&mut self, requester: Requester, result: Snapshot) {
+    fn route_result(&mut self, requester: Requester, result: ReadResponse) {
         match requester {
             Requester::Read(op) => self.clients().respond(op, result, ResponseSource::Fetched),
             Requester::Write(op) => self
-                .caches(self.clients.namespace_of(op))
+                .caches(self.clients.namespace_for(op))
                 .acknowledge(op, result),
             Requester::Fetch(id) => self
-                .caches(self.caches.namespace_of(id))
+                .caches(self.caches.fetch_namespace(id))
                 .receive(id, result),
             Requester::Probe(id) => self.caches.shared.end_probe(id, result, &mut self.effects),
-            Requester::Change(id) => self.change_streams.end(&mut self.context, id, result),
+            Requester::Change(id) => self.change_streams.complete(&mut self.context, id, result),
         }
     }
 
@@ -194,7 +200,7 @@ impl World<'_> {
         write: StartedWrite,
         tags: Option<&WriteTags>,
     ) {
-        self.observe(|observers, view| observers.follow(view, namespace, write));
+        self.observe(|observers, view| observers.track_write(view, namespace, write));
 
         let Some(tags) = tags else {
             return;
@@ -211,7 +217,7 @@ impl World<'_> {
 
         // A change was announced when it committed in its source.
         if self.groups[commit.namespace].spec.change_stream.is_none() {
-            self.observe(|observers, view| observers.committed(view, commit));
+            self.observe(|observers, view| observers.on_commit(view, commit));
             self.announce(commit, record);
         }
         self.change_streams
@@ -229,7 +235,7 @@ impl World<'_> {
         } = *commit;
         let key = write.key;
 
-        for (to, _) in self.context.trial.case.receivers_of_changes(namespace) {
+        for (to, _) in self.context.trial.case.change_receivers(namespace) {
             let [source, receiver] = self
                 .groups
                 .get_disjoint_mut([namespace.index(), to.index()])
@@ -240,26 +246,26 @@ impl World<'_> {
                 namespace: to,
                 ..*commit
             };
-            let started = StartedWrite {
+            let started_write = StartedWrite {
                 key,
                 version,
                 stream: write.rng_stream,
                 from,
-                began: write.at,
+                started_at: write.at,
             };
             self.observe(|observers, view| {
-                observers.follow(view, to, started);
-                observers.committed(view, &change);
+                observers.track_write(view, to, started_write);
+                observers.on_commit(view, &change);
             });
             if let Some(recorder) = &mut self.clients.recorder
                 && let Some(record) = record
             {
-                recorder.announced(record, to, write.at);
+                recorder.record_downstream_write(record, to, write.at);
             }
 
-            change.write.rng_stream = stream_of_change(&self.groups[to], write.rng_stream);
-            self.context.note(to, key, || StepKind::Issued {
-                trace_id: RequestTrace::new(change.write.rng_stream),
+            change.write.rng_stream = change_rng_stream(&self.groups[to], write.rng_stream);
+            self.context.record_step(to, key, || StepKind::Issued {
+                trace_id: TraceId::new(change.write.rng_stream),
                 at: write.coordinator,
                 version,
             });

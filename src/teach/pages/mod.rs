@@ -1,7 +1,7 @@
 //! The pages of `edgelag play`, and their server.
 
-mod catch;
 mod engine;
+mod game;
 mod play;
 mod script;
 

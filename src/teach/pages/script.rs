@@ -12,33 +12,33 @@ macro_rules! modules {
 
 /// The path and the source of each module.
 const MODULES: &[(&str, &str)] = modules![
-    "catch/cache.js",
-    "catch/chart.js",
-    "catch/drawing.js",
-    "catch/formulas.js",
-    "catch/geometry.js",
-    "catch/links.js",
-    "catch/main.js",
-    "catch/map.js",
-    "catch/motion.js",
-    "catch/projection.js",
-    "catch/readers.js",
-    "catch/scenes/ask.js",
-    "catch/scenes/cable.js",
-    "catch/scenes/choice.js",
-    "catch/scenes/class.js",
-    "catch/scenes/draw.js",
-    "catch/scenes/end.js",
-    "catch/scenes/keep.js",
-    "catch/scenes/heal.js",
-    "catch/scenes/rain.js",
-    "catch/scenes/why.js",
-    "catch/share.js",
-    "catch/simulation.js",
-    "catch/slider.js",
-    "catch/sprites.js",
-    "catch/stage.js",
-    "catch/trial.js",
+    "game/cache.js",
+    "game/chart.js",
+    "game/drawing.js",
+    "game/formulas.js",
+    "game/geometry.js",
+    "game/links.js",
+    "game/main.js",
+    "game/map.js",
+    "game/motion.js",
+    "game/projection.js",
+    "game/readers.js",
+    "game/scenes/ask.js",
+    "game/scenes/cable.js",
+    "game/scenes/choice.js",
+    "game/scenes/class.js",
+    "game/scenes/draw.js",
+    "game/scenes/end.js",
+    "game/scenes/keep.js",
+    "game/scenes/heal.js",
+    "game/scenes/rain.js",
+    "game/scenes/why.js",
+    "game/share.js",
+    "game/simulation.js",
+    "game/slider.js",
+    "game/sprites.js",
+    "game/stage.js",
+    "game/trial.js",
     "common/dom.js",
     "common/format.js",
     "common/globe.js",
@@ -76,18 +76,18 @@ const MODULES: &[(&str, &str)] = modules![
 ];
 
 /// The module at a path and all that it imports, in the order in which a browser would run them.
-pub(super) fn link(entry: &str) -> String {
+pub(super) fn bundle(entry: &str) -> String {
     let mut script = "\"use strict\";\n".to_owned();
-    append(entry, &mut BTreeSet::new(), &mut script);
+    append_module(entry, &mut BTreeSet::new(), &mut script);
     script
 }
 
-fn append(path: &str, visited: &mut BTreeSet<String>, script: &mut String) {
+fn append_module(path: &str, visited: &mut BTreeSet<String>, script: &mut String) {
     if !visited.insert(path.to_owned()) {
         return;
     }
-    let found = MODULES.iter().find(|(known, _)| *known == path);
-    let (_, source) = found.expect("`MODULES` lists each imported module");
+    let module = MODULES.iter().find(|(module_path, _)| *module_path == path);
+    let (_, source) = module.expect("`MODULES` lists each imported module");
 
     let mut body = String::new();
     let mut is_in_import = false;
@@ -96,7 +96,7 @@ fn append(path: &str, visited: &mut BTreeSet<String>, script: &mut String) {
         if !is_in_import {
             body += line.strip_prefix("export ").unwrap_or(line);
         } else if let Some(specifier) = line.split('"').nth(1) {
-            append(&resolve(path, specifier), visited, script);
+            append_module(&resolve(path, specifier), visited, script);
             is_in_import = false;
         }
     }
@@ -121,14 +121,14 @@ fn resolve(importer: &str, specifier: &str) -> String {
 mod tests {
     use itertools::Itertools;
 
-    use super::link;
+    use super::bundle;
 
     /// In one scope, a second function would silently replace the first. Browsers reject all other
     /// duplicate names.
     #[test]
-    fn the_functions_of_a_page_have_distinct_names() {
-        for entry in ["catch/main.js", "play/main.js"] {
-            let script = link(entry);
+    fn bundled_function_names_are_unique() {
+        for entry in ["game/main.js", "play/main.js"] {
+            let script = bundle(entry);
             let names = script.lines().filter_map(|line| {
                 let rest = line
                     .trim_start_matches("async ")

@@ -12,9 +12,9 @@ use crate::playground::scenario_text::ScenarioText;
 /// What is known of a scenario before it runs.
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
-pub(crate) enum Checked {
+pub(crate) enum CheckResult {
     Valid(Overview),
-    Invalid { errors: Vec<TextError> },
+    Invalid { errors: Vec<EditorDiagnostic> },
 }
 
 /// A valid scenario.
@@ -28,7 +28,7 @@ pub(crate) struct Overview {
 
 /// An error with its span.
 #[derive(Debug, Serialize)]
-pub(crate) struct TextError {
+pub(crate) struct EditorDiagnostic {
     message: String,
     /// A short label for the span; may be empty.
     label: String,
@@ -38,18 +38,18 @@ pub(crate) struct TextError {
     span: Option<[usize; 2]>,
 }
 
-pub(crate) fn check(scenario: &ScenarioText) -> Checked {
+pub(crate) fn check(scenario: &ScenarioText) -> CheckResult {
     let failure = match scenario.load() {
-        Ok(loaded) => return Checked::Valid(Overview::new(&loaded, &scenario.text)),
+        Ok(loaded) => return CheckResult::Valid(Overview::new(&loaded, &scenario.text)),
         Err(failure) => failure,
     };
 
     let file = scenario.file_name();
     let mut errors = Vec::new();
     for diagnostic in &failure.diagnostics {
-        errors.push(TextError::new(diagnostic, &failure.sources, &file));
+        errors.push(EditorDiagnostic::new(diagnostic, &failure.sources, &file));
     }
-    Checked::Invalid { errors }
+    CheckResult::Invalid { errors }
 }
 
 impl Overview {
@@ -63,18 +63,18 @@ impl Overview {
     }
 }
 
-impl TextError {
+impl EditorDiagnostic {
     /// `file` is the name that `sources` have for the text of the page.
-    fn new(error: &Diagnostic, sources: &SourceMap, file: &str) -> TextError {
+    fn new(error: &Diagnostic, sources: &SourceMap, file: &str) -> EditorDiagnostic {
         let span = match sources.locate(&error.primary.span) {
-            Some(located) if located.name == file => {
-                let ends = [located.range.start, located.range.end];
-                Some(ends.map(|end| located.text[..end].encode_utf16().count()))
+            Some(source) if source.name == file => {
+                let offsets = [source.range.start, source.range.end];
+                Some(offsets.map(|offset| source.text[..offset].encode_utf16().count()))
             }
             _ => None,
         };
 
-        TextError {
+        EditorDiagnostic {
             message: error.message.clone(),
             label: error.primary.text.clone().unwrap_or_default(),
             help: error.help.clone(),

@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_api::fixes::{Depth, FixBench};
+use edgelag_api::fixes::{FixDepth, FixTester};
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_explain::{
-    Example, Explanation, FixComparison, FixPlan, Narrative, ReadSelector, Selection, TrialContext,
-    pick,
+    Example, Explanation, FixComparison, FixPlan, Narrative, ReadSelector, SelectedReads,
+    TrialContext, pick,
 };
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
@@ -19,7 +19,7 @@ use crate::recording::{Recording, RecordingSelector, record};
 
 /// A stale read, as the moving world names it.
 #[derive(Debug, Deserialize)]
-pub(super) struct StaleRead {
+pub(super) struct ExplainRequest {
     #[serde(flatten)]
     pub(super) scenario: ScenarioText,
     case: String,
@@ -52,38 +52,38 @@ pub(super) struct ExplainedRead {
 ///
 /// # Errors
 /// No case can be recorded.
-pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, RequestError> {
-    let selector = match lessons().iter().find(|it| it.name == scenario.name) {
+pub(super) fn record_replay(scenario: &ScenarioText) -> Result<Recording, RequestError> {
+    let selector = match lessons().iter().find(|lesson| lesson.name == scenario.name) {
         Some(lesson) if lesson.scenario == scenario.text => lesson.selector(),
-        Some(lesson) => lesson.selector_of_same_events()?,
+        Some(lesson) => lesson.pinned_selector()?,
         None => RecordingSelector::default(),
     };
     let cases = scenario.load()?.cases;
 
     // A link can give any scenario the name of a lesson.
     if let Some((namespace, key)) = selector.key
-        && !cases.iter().all(|it| {
-            it.namespace_indices().any(|it| it == namespace)
-                && (key.0 as usize) < it.namespaces[namespace].catalog.count()
+        && !cases.iter().all(|case| {
+            case.namespace_indices().any(|index| index == namespace)
+                && (key.0 as usize) < case.namespaces[namespace].catalog.count()
         })
     {
         return Err(RequestError::UnknownRead);
     }
 
-    let mut failure = RequestError::NoStaleRead;
+    let mut last_error = RequestError::NoStaleRead;
     for case in &cases {
         match record(case, 0, &selector) {
             Ok(recording) if recording.featured.is_some() || cases.len() == 1 => {
                 return Ok(recording);
             }
-            Ok(_) => failure = RequestError::NoStaleRead,
-            Err(error) => failure = error.into(),
+            Ok(_) => last_error = RequestError::NoStaleRead,
+            Err(error) => last_error = error.into(),
         }
     }
-    Err(failure)
+    Err(last_error)
 }
 
-fn namespace_named(case: &Case, name: &str) -> Option<NamespaceIx> {
+fn find_namespace(case: &Case, name: &str) -> Option<NamespaceIx> {
     let mut namespaces = case.namespaces.iter();
     let position = namespaces.position(|namespace| namespace.name == name)?;
     Some(NamespaceIx::from_position(position))
@@ -93,7 +93,7 @@ fn namespace_named(case: &Case, name: &str) -> Option<NamespaceIx> {
 ///
 /// # Errors
 /// The scenario has no such read.
-pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
+pub(super) fn explain(read: &ExplainRequest) -> Result<ExplainedRead, RequestError> {
     let scenario = read.scenario.load()?;
     let mut labels = scenario.cases.iter().map(|case| &case.label);
     let Some(index) = labels.position(|label| *label == read.case) else {
@@ -102,8 +102,8 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
     let case = &scenario.cases[index];
     let (namespace, selector) = read.selector(case).ok_or(RequestError::UnknownRead)?;
 
-    let traced = trace_key(case, read.trial, namespace, KeyId(read.key))?;
-    let Selection::Stale(picks) = pick(&traced.history, &selector) else {
+    let trace = trace_key(case, read.trial, namespace, KeyId(read.key))?;
+    let SelectedReads::Stale(stale_reads) = pick(&trace.history, &selector) else {
         return Err(RequestError::UnknownRead);
     };
 
@@ -112,44 +112,44 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
         single_case: &scenario.single_case(index),
         trial: read.trial,
     };
-    let explanation = Explanation::new(&trial_context, &traced.history, picks[0]);
+    let explanation = Explanation::new(&trial_context, &trace.history, stale_reads[0]);
     let example = Example::StaleRead(Box::new(explanation));
 
     let mut fixes = None;
     if read.with_fixes {
         let (_, history) = record_trial(case, read.trial)?;
-        let bench = FixBench {
+        let tester = FixTester {
             case,
             single_case: trial_context.single_case,
             files: &|name| read.scenario.open(name),
             policies: &CustomPolicies::new(),
-            depth: Depth::Glance,
+            depth: FixDepth::Quick,
             threads: 1,
             on_progress: &|_| true,
         };
         let plan = FixPlan::new(&trial_context, &history, &example);
-        fixes = bench.compare(&plan)?.map(|(fixes, _)| fixes);
+        fixes = tester.compare(&plan)?.map(|(fixes, _)| fixes);
     }
 
     let narrative = Narrative::new(case, &example);
-    let story = narrative.to_story();
+    let prose = narrative.render();
     Ok(ExplainedRead {
-        heading: story.heading,
-        sentences: story.sentences,
+        heading: prose.heading,
+        sentences: prose.sentences,
         svg: narrative.to_svg(),
         verdict: fixes
             .as_ref()
             .and_then(|fixes| fixes.summary.lines.first().cloned()),
         fixes: fixes
             .as_ref()
-            .map(FixComparison::rows_in_words)
+            .map(FixComparison::describe_rows)
             .unwrap_or_default(),
     })
 }
 
-impl StaleRead {
+impl ExplainRequest {
     fn selector(&self, case: &Case) -> Option<(NamespaceIx, ReadSelector)> {
-        let namespace = namespace_named(case, &self.namespace)?;
+        let namespace = find_namespace(case, &self.namespace)?;
         let location = case
             .locations
             .iter()

@@ -44,10 +44,13 @@ const EXAMPLES: &[(&str, &str)] = scenario_files!(
 /// All scenarios that the page offers.
 pub fn library() -> Library {
     Library {
-        start: super::builder::START,
+        start: super::builder::DEFAULT_SCENARIO,
         lessons: lessons(),
         examples: entries(EXAMPLES),
-        presets: presets().iter().map(|it| [it.name, it.about]).collect(),
+        presets: presets()
+            .iter()
+            .map(|preset| [preset.name, preset.about])
+            .collect(),
     }
 }
 

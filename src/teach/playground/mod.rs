@@ -21,8 +21,8 @@ use edgelag_base::Bytes;
 
 use error::RequestError;
 pub use lessons::{
-    Choice, Control, Lesson, LessonResult, Mistake, Prediction, QuizOption, Reading, Unit, lessons,
-    theory_rows,
+    Choice, Control, Lesson, LessonResult, LessonUnit, Mistake, Prediction, QuizOption,
+    ResultTransform, lessons, theory_rows,
 };
 pub use library::{Library, library};
 pub(crate) use scenario_text::ScenarioText;
@@ -36,15 +36,15 @@ enum Request {
     /// Applies a choice of the builder to the text of a scenario.
     Change(builder::Change),
     /// Searches for the TTL or machine count that meets the builder's SLO.
-    Solve(builder::Solve),
+    Solve(builder::SolveRequest),
     /// Runs a scenario.
     Run(run::RunRequest),
     /// Records what happens to one key, for the moving world.
     Record(ScenarioText),
     /// Simulates the readers of "Catch the old value".
-    Reads(reads::Readers),
+    Reads(reads::ReadsRequest),
     /// Explains a stale read of the moving world.
-    Explain(explain::StaleRead),
+    Explain(explain::ExplainRequest),
     /// Grades a student's prediction.
     Predict(lessons::Guess),
     /// Runs a lesson with the settings that a student has chosen.
@@ -53,27 +53,27 @@ enum Request {
 
 /// Answers a request with a JSON object, which is a `failure` if the request fails. To stop it,
 /// the caller ends its process, or the worker of the page.
-pub fn answer(request: &[u8]) -> Vec<u8> {
-    try_to_answer(request).unwrap_or_else(|error| failure(&error))
+pub fn handle_request(request: &[u8]) -> Vec<u8> {
+    dispatch(request).unwrap_or_else(|error| error_response(&error))
 }
 
-fn try_to_answer(request: &[u8]) -> Result<Vec<u8>, RequestError> {
-    let answer = match serde_json::from_slice(request)? {
+fn dispatch(request: &[u8]) -> Result<Vec<u8>, RequestError> {
+    let response = match serde_json::from_slice(request)? {
         Request::Check(scenario) => to_json(&check::check(&scenario)),
-        Request::Change(change) => to_json(&builder::change(&change)?),
+        Request::Change(change) => to_json(&builder::apply_change(&change)?),
         Request::Solve(request) => to_json(&builder::solve(&request)?),
         Request::Run(request) => to_json(&run::run(&request)?),
-        Request::Record(scenario) => to_json(&explain::record_world(&scenario)?),
-        Request::Reads(readers) => to_json(&reads::simulate(readers)?),
+        Request::Record(scenario) => to_json(&explain::record_replay(&scenario)?),
+        Request::Reads(request) => to_json(&reads::simulate(request)?),
         Request::Explain(read) => to_json(&explain::explain(&read)?),
         Request::Predict(guess) => to_json(&lessons::feedback(&guess)?),
-        Request::Try(attempt) => to_json(&lessons::outcome(&attempt)?),
+        Request::Try(attempt) => to_json(&lessons::run_attempt(&attempt)?),
     };
-    Ok(answer)
+    Ok(response)
 }
 
 /// The response to a request that has failed: a JSON object whose only field is `failure`.
-pub(crate) fn failure(reason: &impl Display) -> Vec<u8> {
+pub(crate) fn error_response(reason: &impl Display) -> Vec<u8> {
     #[derive(Serialize)]
     struct Failure {
         failure: String,
@@ -101,6 +101,6 @@ pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
     Some(scenario.load().ok()?.max_memory)
 }
 
-fn to_json(answer: &impl Serialize) -> Vec<u8> {
-    serde_json::to_vec(answer).expect("all response keys are strings")
+fn to_json(response: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(response).expect("all response keys are strings")
 }

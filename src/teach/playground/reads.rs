@@ -9,7 +9,7 @@ use crate::playground::scenario_text::ScenarioText;
 
 /// The time to live in seconds, and the CSV trace of the changes and the readers.
 #[derive(Debug, Deserialize)]
-pub(super) struct Readers {
+pub(super) struct ReadsRequest {
     ttl: u8,
     trace: String,
 }
@@ -17,7 +17,7 @@ pub(super) struct Readers {
 /// The reads in the order of their start: the version that each one returned, and its latency in
 /// nanoseconds.
 #[derive(Debug, Serialize)]
-pub(super) struct Reads {
+pub(super) struct ReadsResponse {
     reads: Vec<(u32, u64)>,
 }
 
@@ -25,23 +25,25 @@ pub(super) struct Reads {
 ///
 /// # Errors
 /// The trace is invalid, or exceeds a limit.
-pub(super) fn simulate(readers: Readers) -> Result<Reads, RequestError> {
-    let ttl = format!("\"{}s\"", readers.ttl);
+pub(super) fn simulate(request: ReadsRequest) -> Result<ReadsResponse, RequestError> {
+    let ttl = format!("\"{}s\"", request.ttl);
     let scenario = ScenarioText {
         name: "readers".to_owned(),
         text: include_str!("readers.toml").replace("\"60s\"", &ttl),
-        inputs: [("readers.csv".to_owned(), readers.trace)].into(),
+        inputs: [("readers.csv".to_owned(), request.trace)].into(),
     };
     let case = &scenario.load()?.cases[0];
     let (_, history) = record_trial(case, 0)?;
 
     let mut reads = Vec::new();
     for record in &history.records {
-        let is_of_trace = case.populations[record.client.population].trace.is_some();
-        if is_of_trace && !record.writes() {
-            let latency = record.ended().since(record.begun);
+        let is_from_trace = case.client_groups[record.client.client_group]
+            .trace
+            .is_some();
+        if is_from_trace && !record.is_write() {
+            let latency = record.ended_at().since(record.started_at);
             reads.push((record.version().number(), latency.as_nanos()));
         }
     }
-    Ok(Reads { reads })
+    Ok(ReadsResponse { reads })
 }

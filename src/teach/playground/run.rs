@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use edgelag_api::Options;
-use edgelag_report::{Excerpt, Extent, Illustrations};
+use edgelag_report::{Excerpt, Verbosity, Visuals};
 
 use super::builder;
 use super::error::RequestError;
@@ -19,7 +19,7 @@ pub(super) struct RunRequest {
     /// The number of trials; that of the scenario by default.
     trials: Option<u32>,
     /// What the page showed before the last change.
-    baseline: Option<Illustrations>,
+    baseline: Option<Visuals>,
     /// Whether to show the builder's fixed tiles, and its cities even if they're empty.
     #[serde(default)]
     is_editable: bool,
@@ -33,7 +33,7 @@ pub(super) struct RunRequest {
 pub(super) struct RunResults {
     report: Excerpt,
     /// For the request after the next change.
-    baseline: Illustrations,
+    baseline: Visuals,
     files: BTreeMap<String, String>,
 }
 
@@ -54,22 +54,22 @@ pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
     Ok(results.with_bundle(|bundle| {
         let decision = bundle.decision();
         let baseline = if request.is_editable {
-            bundle.builder_illustrations(&decision)
+            bundle.builder_visuals(&decision)
         } else {
-            bundle.illustrations(&decision)
+            bundle.visuals(&decision)
         };
 
-        let mut shown = baseline.clone();
-        if let Some(earlier) = &request.baseline {
-            shown.mark_changes_since(earlier);
+        let mut visuals = baseline.clone();
+        if let Some(previous) = &request.baseline {
+            visuals.mark_changes_since(previous);
         }
         if request.is_editable {
-            shown.add_to_map(&builder::cities());
+            visuals.add_to_map(&builder::cities());
         }
 
         let report = Excerpt::new(
-            &bundle.summary(&decision, Extent::Usual),
-            &shown,
+            &bundle.summary(&decision, Verbosity::Normal),
+            &visuals,
             bundle.warnings,
         );
         RunResults {

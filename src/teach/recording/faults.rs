@@ -32,14 +32,14 @@ pub(super) fn faults(
     case: &Case,
     index: NamespaceIx,
     occurrences: &[FaultPeriod],
-    recorded: Period,
+    period: Period,
 ) -> Vec<RecordedFault> {
     let namespace = &case.namespaces[index];
-    let affecting: BTreeMap<usize, &Fault> = case.faults_affecting(index).collect();
+    let namespace_faults: BTreeMap<usize, &Fault> = case.faults_affecting(index).collect();
 
     let mut faults = Vec::new();
     for occurrence in occurrences {
-        let Some(fault) = affecting.get(&usize::from(occurrence.fault)) else {
+        let Some(fault) = namespace_faults.get(&usize::from(occurrence.fault)) else {
             continue;
         };
         let Ok(from_ns) = i64::try_from(occurrence.from) else {
@@ -48,7 +48,7 @@ pub(super) fn faults(
         let Ok(until_ns) = i64::try_from(occurrence.until) else {
             continue;
         };
-        if until_ns <= recorded.from.signed_nanos() || recorded.until.signed_nanos() <= from_ns {
+        if until_ns <= period.from.signed_nanos() || period.until.signed_nanos() <= from_ns {
             continue;
         }
 

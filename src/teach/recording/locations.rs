@@ -9,7 +9,7 @@ use edgelag_model::topology::{edge_cities, find};
 
 /// A location as the map shows it.
 #[derive(Clone, Debug, Serialize)]
-pub struct Location {
+pub struct RecordedLocation {
     /// Its name in the scenario.
     pub name: String,
     /// The city of a built-in location.
@@ -23,10 +23,10 @@ pub struct Location {
 }
 
 /// All locations of a case, with their roles for a namespace.
-pub(super) fn locations(case: &Case, index: NamespaceIx) -> Vec<Location> {
+pub(super) fn locations(case: &Case, index: NamespaceIx) -> Vec<RecordedLocation> {
     let mut locations = Vec::new();
     for (position, location) in case.locations.iter().enumerate() {
-        locations.push(Location {
+        locations.push(RecordedLocation {
             name: location.name.clone(),
             city: city(&location.name),
             latitude: location.coordinates.map(Coordinates::latitude_deg),
@@ -66,7 +66,7 @@ fn roles(case: &Case, index: NamespaceIx, location: LocationIx) -> Vec<&'static 
 /// The city of a built-in location, or the city after which a location is named: `LHR` and `london`
 /// are London.
 pub(crate) fn city(name: &str) -> Option<&'static str> {
-    let named_after = || edge_cities().find(|location| location.city.eq_ignore_ascii_case(name));
-    let location = find(name).or_else(named_after)?;
+    let find_by_city = || edge_cities().find(|location| location.city.eq_ignore_ascii_case(name));
+    let location = find(name).or_else(find_by_city)?;
     Some(location.city)
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use edgelag_base::{LocationIx, Time, Version};
 use edgelag_model::replication::Message;
-use edgelag_sim::{History, Payload, RequestTrace, Step, StepKind};
+use edgelag_sim::{History, Payload, StepKind, TraceId, TraceStep};
 
 /// A message from one location to another.
 #[derive(Clone, Debug, Serialize)]
@@ -51,16 +51,16 @@ pub enum MessageKind {
 
 /// Numbers for requests, in the order of their first message.
 #[derive(Debug, Default)]
-pub(super) struct RequestNumbers(BTreeMap<RequestTrace, u32>);
+pub(super) struct RequestNumbers(BTreeMap<TraceId, u32>);
 
 impl RequestNumbers {
-    fn number(&mut self, request: RequestTrace) -> u32 {
+    fn number(&mut self, request: TraceId) -> u32 {
         let next = self.0.len() as u32;
         *self.0.entry(request).or_insert(next)
     }
 
     /// `None` if the request caused no message.
-    pub(super) fn get(&self, request: RequestTrace) -> Option<u32> {
+    pub(super) fn get(&self, request: TraceId) -> Option<u32> {
         self.0.get(&request).copied()
     }
 }
@@ -68,7 +68,7 @@ impl RequestNumbers {
 /// The messages between different locations that arrive at `from` or later, and the numbers of all
 /// requests.
 pub(super) fn messages(
-    steps: &[Step],
+    steps: &[TraceStep],
     history: &History,
     from: Time,
 ) -> (Vec<RecordedMessage>, RequestNumbers) {
@@ -76,7 +76,7 @@ pub(super) fn messages(
     for step in steps {
         reader.read(step);
     }
-    reader.return_writes(history);
+    reader.push_write_acks(history);
 
     let mut messages = reader.messages;
     messages.retain(|message| {
@@ -120,7 +120,7 @@ struct Content {
 }
 
 impl MessageKind {
-    fn with(self, version: impl Into<Option<Version>>) -> Content {
+    fn with_version(self, version: impl Into<Option<Version>>) -> Content {
         Content {
             kind: self,
             version: version.into(),
@@ -128,7 +128,7 @@ impl MessageKind {
     }
 
     fn without_version(self) -> Content {
-        self.with(None)
+        self.with_version(None)
     }
 }
 
@@ -138,36 +138,36 @@ struct MessageReader {
     messages: Vec<RecordedMessage>,
     requests: RequestNumbers,
     /// The versions that writes received from their coordinators.
-    issued: BTreeMap<RequestTrace, Version>,
+    write_versions: BTreeMap<TraceId, Version>,
     /// Operations on their way to another location than that of their client: the positions of
     /// their messages.
-    redirected: BTreeMap<RequestTrace, usize>,
+    pending_redirects: BTreeMap<TraceId, usize>,
     /// Where and when operations were served.
-    served: BTreeMap<RequestTrace, Endpoint>,
+    served_at: BTreeMap<TraceId, Endpoint>,
     /// The hedged copies that were answered first, by the original read.
-    winners: BTreeMap<RequestTrace, RequestTrace>,
+    hedge_winners: BTreeMap<TraceId, TraceId>,
     /// The last request that a coordinator refused.
-    refused: Option<RequestTrace>,
+    rejected_request: Option<TraceId>,
 }
 
 impl MessageReader {
-    fn new(steps: &[Step]) -> MessageReader {
+    fn new(steps: &[TraceStep]) -> MessageReader {
         // A write travels to its coordinator before it gets its version, so look ahead.
         let mut reader = MessageReader::default();
         for step in steps {
             if let StepKind::Issued {
                 trace_id, version, ..
-            } = step.what
+            } = step.kind
             {
-                reader.issued.insert(trace_id, version);
+                reader.write_versions.insert(trace_id, version);
             }
         }
         reader
     }
 
-    fn read(&mut self, step: &Step) {
+    fn read(&mut self, step: &TraceStep) {
         let now = step.at;
-        match step.what {
+        match step.kind {
             StepKind::Sent {
                 trace_id,
                 from,
@@ -182,7 +182,7 @@ impl MessageReader {
                     sent: now,
                     delivery,
                 };
-                self.add(trace_id, transit, self.content(trace_id, payload));
+                self.push(trace_id, transit, self.content(trace_id, payload));
             }
             StepKind::Lost { trace_id, from, to } => {
                 let transit = Transit {
@@ -191,12 +191,14 @@ impl MessageReader {
                     sent: now,
                     delivery: Delivery::Lost,
                 };
-                self.add(trace_id, transit, MessageKind::Unknown.without_version());
+                self.push(trace_id, transit, MessageKind::Unknown.without_version());
             }
             StepKind::Replied {
-                trace_id, snapshot, ..
+                trace_id,
+                response: snapshot,
+                ..
             } => {
-                self.refused = snapshot.failure.is_some().then_some(trace_id);
+                self.rejected_request = snapshot.failure.is_some().then_some(trace_id);
             }
             StepKind::Redirected {
                 trace_id, from, to, ..
@@ -207,22 +209,22 @@ impl MessageReader {
                 to,
                 ..
             } => {
-                self.redirected.insert(trace_id, self.messages.len());
+                self.pending_redirects.insert(trace_id, self.messages.len());
                 let transit = Transit {
                     from,
                     to,
                     sent: now,
                     delivery: Delivery::Pending,
                 };
-                self.add(trace_id, transit, self.forwarded(trace_id));
+                self.push(trace_id, transit, self.forwarded_content(trace_id));
             }
             StepKind::Entered { trace_id, .. } => {
-                if let Some(position) = self.redirected.remove(&trace_id) {
-                    self.messages[position].arrives_ns = Some(now.signed_nanos());
+                if let Some(index) = self.pending_redirects.remove(&trace_id) {
+                    self.messages[index].arrives_ns = Some(now.signed_nanos());
                 }
             }
             StepKind::Served { trace_id, at } => {
-                self.served.insert(
+                self.served_at.insert(
                     trace_id,
                     Endpoint {
                         location: at,
@@ -231,26 +233,34 @@ impl MessageReader {
                 );
             }
             StepKind::HedgeWon { trace_id, copy } => {
-                self.winners.insert(trace_id, copy);
+                self.hedge_winners.insert(trace_id, copy);
             }
-            StepKind::Answered {
+            StepKind::ReadCompleted {
                 trace_id,
                 location,
-                snapshot,
+                response: snapshot,
                 ..
             } => {
-                let request = self.winners.get(&trace_id).copied().unwrap_or(trace_id);
+                let request = self
+                    .hedge_winners
+                    .get(&trace_id)
+                    .copied()
+                    .unwrap_or(trace_id);
                 let client = Endpoint {
                     location,
                     time: now,
                 };
-                self.return_answer(request, client, MessageKind::Answer.with(snapshot.version));
+                self.push_response(
+                    request,
+                    client,
+                    MessageKind::Answer.with_version(snapshot.version),
+                );
             }
             _ => {}
         }
     }
 
-    fn add(&mut self, request: RequestTrace, transit: Transit, content: Content) {
+    fn push(&mut self, request: TraceId, transit: Transit, content: Content) {
         let arrives_ns = match transit.delivery {
             Delivery::At(time) => Some(time.signed_nanos()),
             Delivery::Pending | Delivery::Lost => None,
@@ -268,40 +278,40 @@ impl MessageReader {
     }
 
     /// The content of an operation that goes to another location.
-    fn forwarded(&self, request: RequestTrace) -> Content {
-        match self.issued.get(&request) {
-            Some(&version) => MessageKind::Write.with(version),
+    fn forwarded_content(&self, request: TraceId) -> Content {
+        match self.write_versions.get(&request) {
+            Some(&version) => MessageKind::Write.with_version(version),
             None => MessageKind::Request.without_version(),
         }
     }
 
-    fn content(&self, request: RequestTrace, payload: Payload) -> Content {
-        let issued = self.issued.get(&request).copied();
+    fn content(&self, request: TraceId, payload: Payload) -> Content {
+        let write_version = self.write_versions.get(&request).copied();
         match payload {
             Payload::ToUpper => MessageKind::Request.without_version(),
-            Payload::ToCoordinator => self.forwarded(request),
-            Payload::FromCoordinator(_) if self.refused == Some(request) => {
+            Payload::ToCoordinator => self.forwarded_content(request),
+            Payload::FromCoordinator(_) if self.rejected_request == Some(request) => {
                 MessageKind::Answer.without_version()
             }
-            Payload::FromCoordinator(version) if issued.is_some() => {
-                MessageKind::Confirmation.with(version)
+            Payload::FromCoordinator(version) if write_version.is_some() => {
+                MessageKind::Confirmation.with_version(version)
             }
             Payload::FromUpper(version) | Payload::FromCoordinator(version) => {
-                MessageKind::Answer.with(version)
+                MessageKind::Answer.with_version(version)
             }
-            Payload::Purge(_) => MessageKind::Purge.with(issued),
-            Payload::Member(message) => self.content_between_replicas(request, message),
+            Payload::Purge(_) => MessageKind::Purge.with_version(write_version),
+            Payload::Member(message) => self.replica_content(request, message),
         }
     }
 
-    fn content_between_replicas(&self, request: RequestTrace, message: Message) -> Content {
-        let issued = self.issued.get(&request).copied();
+    fn replica_content(&self, request: TraceId, message: Message) -> Content {
+        let write_version = self.write_versions.get(&request).copied();
         match message {
-            Message::ReadReply { version, .. } => MessageKind::Answer.with(version),
-            Message::Store | Message::Relay => MessageKind::Write.with(issued),
-            Message::Repair(found) => MessageKind::Write.with(found),
-            Message::Spread => MessageKind::Gossip.with(issued),
-            Message::Revive(old) => MessageKind::Gossip.with(old),
+            Message::ReadReply { version, .. } => MessageKind::Answer.with_version(version),
+            Message::Store | Message::Relay => MessageKind::Write.with_version(write_version),
+            Message::Repair(version) => MessageKind::Write.with_version(version),
+            Message::Spread => MessageKind::Gossip.with_version(write_version),
+            Message::Revive(version) => MessageKind::Gossip.with_version(version),
             Message::Read | Message::ReadIndex | Message::ConfirmLeader | Message::Pull { .. } => {
                 MessageKind::Request.without_version()
             }
@@ -315,8 +325,8 @@ impl MessageReader {
     }
 
     /// Adds the response to an operation served away from its client's location.
-    fn return_answer(&mut self, request: RequestTrace, client: Endpoint, content: Content) {
-        let Some(server) = self.served.remove(&request) else {
+    fn push_response(&mut self, request: TraceId, client: Endpoint, content: Content) {
+        let Some(server) = self.served_at.remove(&request) else {
             return;
         };
         if server.location == client.location {
@@ -329,28 +339,32 @@ impl MessageReader {
             sent: server.time,
             delivery: Delivery::At(client.time),
         };
-        self.add(request, transit, content);
+        self.push(request, transit, content);
     }
 
     /// Adds the responses to writes served at another location. The trace has only those to
     /// reads.
-    fn return_writes(&mut self, history: &History) {
+    fn push_write_acks(&mut self, history: &History) {
         let mut writers: BTreeMap<Version, Endpoint> = BTreeMap::new();
         for record in &history.records {
-            if record.writes() && record.failure().is_none() {
+            if record.is_write() && record.failure().is_none() {
                 let writer = Endpoint {
                     location: record.location,
-                    time: record.ended(),
+                    time: record.ended_at(),
                 };
                 writers.insert(record.version(), writer);
             }
         }
 
-        for (request, version) in self.issued.clone() {
+        for (request, version) in self.write_versions.clone() {
             if let Some(&writer) = writers.get(&version)
                 && writer.time != Time::NEVER
             {
-                self.return_answer(request, writer, MessageKind::Confirmation.with(version));
+                self.push_response(
+                    request,
+                    writer,
+                    MessageKind::Confirmation.with_version(version),
+                );
             }
         }
     }

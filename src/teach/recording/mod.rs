@@ -5,31 +5,31 @@
 //! [`Recording::locations`].
 
 mod faults;
+mod highlight;
 mod locations;
 mod messages;
 mod operations;
 mod period;
 mod stores;
-mod story;
 
 pub use faults::RecordedFault;
-pub use locations::Location;
+pub use locations::RecordedLocation;
 pub use messages::{MessageKind, RecordedMessage};
 pub use operations::RecordedOperation;
-pub use stores::{Held, Store, StoreKind};
+pub use stores::{HeldVersion, Store, StoreKind};
 
 use serde::Serialize;
 use thiserror::Error;
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
-use edgelag_explain::{KeyTimeline, ReadSelector, Selection, pick, pick_typical_flow};
+use edgelag_explain::{KeyTimeline, ReadSelector, SelectedReads, pick, pick_typical_flow};
 use edgelag_model::case::Case;
 use edgelag_sim::{
-    History, Step, StepKind, TracedKey, TrialError, record_trial, trace_key, trace_key_until,
+    History, StepKind, TraceStep, TracedKey, TrialError, record_trial, trace_key, trace_key_until,
 };
 
+use highlight::{FeaturedRead, Highlight};
 use period::Period;
-use story::{FeaturedRead, Story};
 
 /// A recording has at most this many steps of the trace. If a part of a trial has more, the
 /// recording ends earlier.
@@ -53,7 +53,7 @@ pub struct Recording {
     /// Whether the recording ends early, because it has [`MAX_STEPS`] steps.
     pub is_cut: bool,
     /// All locations of the case.
-    pub locations: Vec<Location>,
+    pub locations: Vec<RecordedLocation>,
     /// The replicas, and all caches that held the key.
     pub stores: Vec<Store>,
     /// The messages between different locations, in the order of sending.
@@ -115,30 +115,36 @@ pub fn record(
     trial: u32,
     selector: &RecordingSelector,
 ) -> Result<Recording, RecordingError> {
-    let merging = case
+    let merging_namespace = case
         .namespaces
         .iter()
         .find(|namespace| namespace.conflicts.merges());
-    if let Some(namespace) = merging {
+    if let Some(namespace) = merging_namespace {
         return Err(RecordingError::Unordered(namespace.name.clone()));
     }
 
-    let story = select_story(case, trial, selector)?;
-    let traced = trace_key_until(case, trial, story.namespace, story.key, story.period.until);
-    Ok(Recording::new(case, trial, &story, &traced))
+    let highlight = select_highlight(case, trial, selector)?;
+    let traced_key = trace_key_until(
+        case,
+        trial,
+        highlight.namespace,
+        highlight.key,
+        highlight.period.until,
+    );
+    Ok(Recording::new(case, trial, &highlight, &traced_key))
 }
 
 /// Completes what the selector leaves open, which takes a run of the trial.
-fn select_story(
+fn select_highlight(
     case: &Case,
     trial: u32,
     selector: &RecordingSelector,
-) -> Result<Story, RecordingError> {
+) -> Result<Highlight, RecordingError> {
     let period = selector.period.map(|(from, until)| Period { from, until });
     if let Some((namespace, key)) = selector.key
         && let Some(period) = period
     {
-        return Ok(Story {
+        return Ok(Highlight {
             namespace,
             key,
             period,
@@ -149,55 +155,55 @@ fn select_story(
     let (history, flows) = if let Some((namespace, key)) = selector.key {
         (trace_key(case, trial, namespace, key)?.history, Vec::new())
     } else {
-        let (observations, history) = record_trial(case, trial)?;
-        (history, observations.flows)
+        let (result, history) = record_trial(case, trial)?;
+        (history, result.flows)
     };
 
-    let selected = match selector.read {
-        Some(read) => story_of_read(&history, &read),
+    let candidate = match selector.read {
+        Some(read) => highlight_for_read(&history, &read),
         None => pick_typical_flow(&history.failed_flows, &flows)
-            .and_then(|flow| story::around_flow(&history, &flow)),
+            .and_then(|flow| highlight::around_flow(&history, &flow)),
     };
-    let Some(mut story) = selected.or_else(|| story::choose(&history)) else {
+    let Some(mut highlight) = candidate.or_else(|| highlight::choose(&history)) else {
         return Err(RecordingError::NoWrites);
     };
     if let Some(period) = period {
-        story.period = period;
+        highlight.period = period;
     }
-    Ok(story)
+    Ok(highlight)
 }
 
 /// The story around the first read that matches; `None` without such a read or a write before it.
-fn story_of_read(history: &History, selector: &ReadSelector) -> Option<Story> {
+fn highlight_for_read(history: &History, selector: &ReadSelector) -> Option<Highlight> {
     let position = match pick(history, selector) {
-        Selection::Stale(reads) => reads[0].record,
-        Selection::Fresh(position) => position,
-        Selection::Nothing(_) => return None,
+        SelectedReads::Stale(reads) => reads[0].record,
+        SelectedReads::Fresh(position) => position,
+        SelectedReads::NoneStale(_) => return None,
     };
-    story::around(history, &history.records[position])
+    highlight::around(history, &history.records[position])
 }
 
 impl Recording {
-    fn new(case: &Case, trial: u32, story: &Story, traced: &TracedKey) -> Recording {
-        let steps = &traced.trace.steps;
-        let mut period = story.period;
-        period.until = period.until.min(end_of_trial(case, steps));
-        let cut = cut_for_length(steps, period);
-        if let Some(cut) = cut {
-            period.until = cut;
+    fn new(case: &Case, trial: u32, highlight: &Highlight, traced_key: &TracedKey) -> Recording {
+        let steps = &traced_key.trace.steps;
+        let mut period = highlight.period;
+        period.until = period.until.min(trial_end(case, steps));
+        let cutoff = truncation_time(steps, period);
+        if let Some(cutoff) = cutoff {
+            period.until = cutoff;
         }
         let steps = &steps[..steps.partition_point(|step| step.at < period.until)];
 
-        let (messages, requests) = messages::messages(steps, &traced.history, period.from);
-        let operations = operations::operations(&traced.history, steps, &requests, period);
-        let featured = story.read.and_then(|read| {
+        let (messages, requests) = messages::messages(steps, &traced_key.history, period.from);
+        let operations = operations::operations(&traced_key.history, steps, &requests, period);
+        let featured = highlight.read.and_then(|read| {
             operations.iter().position(|operation| {
                 operation.location == read.location.0
-                    && operation.begun_ns == read.begun.signed_nanos()
+                    && operation.begun_ns == read.started_at.signed_nanos()
             })
         });
 
-        let timeline = KeyTimeline::new(&case.namespaces[story.namespace], steps);
+        let timeline = KeyTimeline::new(&case.namespaces[highlight.namespace], steps);
         let start = steps
             .first()
             .map_or(period.from, |step| step.at.min(period.from));
@@ -213,25 +219,25 @@ impl Recording {
         Recording {
             case: case.label.clone(),
             trial,
-            namespace: case.namespaces[story.namespace].name.clone(),
-            key: story.key.0,
+            namespace: case.namespaces[highlight.namespace].name.clone(),
+            key: highlight.key.0,
             from_ns: period.from.signed_nanos(),
             until_ns: period.until.signed_nanos(),
-            is_cut: cut.is_some(),
-            locations: locations::locations(case, story.namespace),
+            is_cut: cutoff.is_some(),
+            locations: locations::locations(case, highlight.namespace),
             stores: stores::stores(&timeline, start, period),
             takeovers: takeovers.collect(),
             messages,
             operations,
             commits: commits(steps, period.from),
-            faults: faults::faults(case, story.namespace, &traced.faults, period),
+            faults: faults::faults(case, highlight.namespace, &traced_key.faults, period),
             featured,
         }
     }
 }
 
 /// The duration, or the instant after the last step if operations end later.
-fn end_of_trial(case: &Case, steps: &[Step]) -> Time {
+fn trial_end(case: &Case, steps: &[TraceStep]) -> Time {
     match steps.last() {
         Some(last) => case.duration.max(last.at + Duration::from_nanos(1)),
         None => case.duration,
@@ -239,17 +245,17 @@ fn end_of_trial(case: &Case, steps: &[Step]) -> Time {
 }
 
 /// Where a period must end to have at most [`MAX_STEPS`] steps; `None` if it has no more.
-fn cut_for_length(steps: &[Step], period: Period) -> Option<Time> {
+fn truncation_time(steps: &[TraceStep], period: Period) -> Option<Time> {
     let first = steps.partition_point(|step| step.at < period.from);
-    let first_surplus = steps.get(first + MAX_STEPS)?;
-    (first_surplus.at < period.until).then_some(first_surplus.at)
+    let first_excess_step = steps.get(first + MAX_STEPS)?;
+    (first_excess_step.at < period.until).then_some(first_excess_step.at)
 }
 
 /// The newest committed version over time: the one at `from`, and each later one.
-fn commits(steps: &[Step], from: Time) -> Vec<(u32, i64)> {
+fn commits(steps: &[TraceStep], from: Time) -> Vec<(u32, i64)> {
     let mut commits: Vec<(u32, i64)> = Vec::new();
     for step in steps {
-        let StepKind::Committed { version } = step.what else {
+        let StepKind::Committed { version } = step.kind else {
             continue;
         };
         if let Some(&(newest, _)) = commits.last()

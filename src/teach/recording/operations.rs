@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use edgelag_base::{Failure, LocationIx, Time, Version};
 use edgelag_sim::oracle::{Cause, ResponseSource};
-use edgelag_sim::{History, Record, RequestTrace, Step, StepKind};
+use edgelag_sim::{History, Record, StepKind, TraceId, TraceStep};
 
 use super::messages::RequestNumbers;
 use super::period::Period;
@@ -47,47 +47,47 @@ pub struct RecordedOperation {
 
 /// What identifies a read both in the history and in the trace, which share no number.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct ReadIdentity {
-    begun: Time,
-    ended: Time,
+struct ReadJoinKey {
+    started_at: Time,
+    ended_at: Time,
     location: LocationIx,
     version: Version,
 }
 
 /// What only the trace knows about a read.
 struct TracedRead {
-    request: RequestTrace,
+    request: TraceId,
     source: ResponseSource,
 }
 
 /// The operations of a trace, by what the history knows about them.
 #[derive(Default)]
 struct TracedOperations {
-    reads: BTreeMap<ReadIdentity, TracedRead>,
-    writes: BTreeMap<Version, RequestTrace>,
+    reads: BTreeMap<ReadJoinKey, TracedRead>,
+    writes: BTreeMap<Version, TraceId>,
 }
 
 impl TracedOperations {
-    fn new(steps: &[Step]) -> TracedOperations {
-        let mut traced = TracedOperations::default();
+    fn new(steps: &[TraceStep]) -> TracedOperations {
+        let mut index = TracedOperations::default();
         for step in steps {
-            match step.what {
-                StepKind::Answered {
+            match step.kind {
+                StepKind::ReadCompleted {
                     trace_id,
                     location,
-                    begun,
-                    snapshot,
+                    started_at: begun,
+                    response: snapshot,
                     source,
                     ..
                 } => {
-                    let identity = ReadIdentity {
-                        begun,
-                        ended: step.at,
+                    let key = ReadJoinKey {
+                        started_at: begun,
+                        ended_at: step.at,
                         location,
                         version: snapshot.version,
                     };
-                    traced.reads.insert(
-                        identity,
+                    index.reads.insert(
+                        key,
                         TracedRead {
                             request: trace_id,
                             source,
@@ -97,18 +97,18 @@ impl TracedOperations {
                 StepKind::Issued {
                     trace_id, version, ..
                 } => {
-                    traced.writes.insert(version, trace_id);
+                    index.writes.insert(version, trace_id);
                 }
                 _ => {}
             }
         }
-        traced
+        index
     }
 
-    fn read(&self, record: &Record) -> Option<&TracedRead> {
-        self.reads.get(&ReadIdentity {
-            begun: record.begun,
-            ended: record.ended(),
+    fn find_read(&self, record: &Record) -> Option<&TracedRead> {
+        self.reads.get(&ReadJoinKey {
+            started_at: record.started_at,
+            ended_at: record.ended_at(),
             location: record.location,
             version: record.version(),
         })
@@ -118,26 +118,26 @@ impl TracedOperations {
 /// The operations that overlap a period, in the order of their start.
 pub(super) fn operations(
     history: &History,
-    steps: &[Step],
+    steps: &[TraceStep],
     requests: &RequestNumbers,
     period: Period,
 ) -> Vec<RecordedOperation> {
     let mut records: Vec<&Record> = history
         .records
         .iter()
-        .filter(|record| record.begun < period.until && record.ended() >= period.from)
+        .filter(|record| record.started_at < period.until && record.ended_at() >= period.from)
         .collect();
-    records.sort_by_key(|record| record.begun);
+    records.sort_by_key(|record| record.started_at);
 
-    let traced = TracedOperations::new(steps);
+    let trace_index = TracedOperations::new(steps);
     let mut operations = Vec::new();
     for record in records {
-        let mut operation = RecordedOperation::as_known_at(record, period.until);
-        if record.writes() {
-            if let Some(&request) = traced.writes.get(&record.version()) {
+        let mut operation = RecordedOperation::from_record(record, period.until);
+        if record.is_write() {
+            if let Some(&request) = trace_index.writes.get(&record.version()) {
                 operation.request = requests.get(request);
             }
-        } else if let Some(read) = traced.read(record) {
+        } else if let Some(read) = trace_index.find_read(record) {
             operation.request = requests.get(read.request);
             operation.source = Some(source_name(read.source));
         }
@@ -148,11 +148,11 @@ pub(super) fn operations(
 
 impl RecordedOperation {
     /// The operation without what happens at `until` or later.
-    fn as_known_at(record: &Record, until: Time) -> RecordedOperation {
+    fn from_record(record: &Record, until: Time) -> RecordedOperation {
         let if_known = |time: Time| (time < until).then_some(time.signed_nanos());
-        let has_ended = record.ended() < until;
+        let has_ended = record.ended_at() < until;
         // A write has its version as soon as the coordinator issues it, a read only on response.
-        let version = if record.writes() || has_ended {
+        let version = if record.is_write() || has_ended {
             record.known_version()
         } else {
             None
@@ -161,14 +161,14 @@ impl RecordedOperation {
         let mut operation = RecordedOperation {
             kind: record.kind.name(),
             location: record.location.0,
-            begun_ns: record.begun.signed_nanos(),
-            ended_ns: if_known(record.ended()),
+            begun_ns: record.started_at.signed_nanos(),
+            ended_ns: if_known(record.ended_at()),
             version: version.map(Version::number),
             is_absent: version.is_some_and(Version::is_absent),
             failure: None,
-            committed_ns: record.committed().and_then(if_known),
+            committed_ns: record.committed_at().and_then(if_known),
             source: None,
-            behind: record.behind(),
+            behind: record.versions_behind(),
             missed_ns: record
                 .staleness()
                 .and_then(|stale| if_known(stale.first_missed)),

@@ -18,7 +18,7 @@ pub struct Store {
     /// The number of the replica, or of the cache among those of its type at the location.
     pub(crate) number: u16,
     /// What it holds, in order of time.
-    pub held: Vec<Held>,
+    pub held: Vec<HeldVersion>,
     /// When the replica is down: start and end.
     pub(crate) outages: Vec<(i64, i64)>,
 }
@@ -39,7 +39,7 @@ pub enum StoreKind {
 
 /// A version in a store.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
-pub struct Held {
+pub struct HeldVersion {
     /// The version; 0 is the initial value.
     pub version: u32,
     /// When the store received it.
@@ -65,22 +65,23 @@ pub(super) fn stores(timeline: &KeyTimeline, start: Time, period: Period) -> Vec
 
 impl Store {
     fn new(id: NodeId, node: &NodeHistory, start: Time, period: Period) -> Store {
-        let end = |time: Time| time.min(period.until).signed_nanos();
+        let clamp_to_end = |time: Time| time.min(period.until).signed_nanos();
         let held = node
-            .holdings
+            .versions
             .iter()
-            .filter(|held| held.until > period.from.max(held.since))
-            .map(|held| Held {
-                version: held.version.number(),
-                from_ns: held.since.max(start).signed_nanos(),
-                until_ns: end(held.until),
-                expires_ns: (held.expires != Time::NEVER).then(|| held.expires.signed_nanos()),
+            .filter(|holding| holding.until > period.from.max(holding.since))
+            .map(|holding| HeldVersion {
+                version: holding.version.number(),
+                from_ns: holding.since.max(start).signed_nanos(),
+                until_ns: clamp_to_end(holding.until),
+                expires_ns: (holding.expires != Time::NEVER)
+                    .then(|| holding.expires.signed_nanos()),
             });
         let outages = node
             .outages
             .iter()
             .filter(|outage| outage.end > period.from)
-            .map(|outage| (outage.start.signed_nanos(), end(outage.end)));
+            .map(|outage| (outage.start.signed_nanos(), clamp_to_end(outage.end)));
 
         Store {
             kind: match id.tier {

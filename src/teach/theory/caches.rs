@@ -29,7 +29,7 @@ const BEHIND: Formula = Formula {
     expression: "λμT² / 2 / (1 + λ(D + T))",
     ..STALE
 };
-const MISSED_OWN: Formula = Formula {
+const MISSED_OWN_WRITE: Formula = Formula {
     expression: "λ(T − d) / (1 + λ(D + T))",
     symbols: "for each key: λ reads per second where users read back, d seconds after their write; \
               T the TTL, D the fetch latency",
@@ -53,30 +53,30 @@ const PURGED_STALE: Formula = Formula {
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let caches = EdgeCaches::new(case, index)?;
-    let starts_settled = caches.namespace.begins < Time::ZERO;
-    let is_warm = starts_settled || case.warmup.since(Time::ZERO) >= caches.tier.ttl.mean;
-    if case.limits_caches() || !is_warm {
+    let starts_warm = caches.namespace.starts_at < Time::ZERO;
+    let is_warm = starts_warm || case.warmup.since(Time::ZERO) >= caches.tier.ttl.mean;
+    if case.has_limited_caches() || !is_warm {
         return None;
     }
 
     match caches.clients.read_backs()[..] {
-        [] => Some(of_random_reads(&caches)),
+        [] => Some(predict_independent_reads(&caches)),
         // Reads that follow writes are no random sample, so they have a formula of their own.
-        [flow] => Some(vec![missed_writes(&caches, flow)?]),
+        [flow] => Some(vec![predict_missed_writes(&caches, flow)?]),
         _ => None,
     }
 }
 
 /// Hits, staleness and fetches, if reads are independent of writes.
-fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
+fn predict_independent_reads(caches: &EdgeCaches) -> Vec<Expected> {
     let mut cycles = Vec::new();
     for readers in caches.clients.readers() {
         cycles.extend(caches.cycles_at(readers.location, readers.reads));
     }
 
     let namespace = caches.namespace;
-    let hit_ratio = mean_over_reads(&cycles, Cycle::usable);
-    let stale_rate = mean_over_reads(&cycles, Cycle::stale);
+    let hit_ratio = read_weighted_fraction(&cycles, Cycle::usable_time);
+    let stale_rate = read_weighted_fraction(&cycles, Cycle::stale_time);
     if caches.tier.purge.is_some() {
         return vec![
             Expected::new(namespace, MetricKey::HIT_RATIO, hit_ratio, PURGED_HITS),
@@ -84,7 +84,7 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
         ];
     }
 
-    let behind = mean_over_reads(&cycles, Cycle::behind);
+    let behind = read_weighted_fraction(&cycles, Cycle::version_lag_integral);
     let fetches = cycles
         .iter()
         .map(|cycle| cycle.count / cycle.length())
@@ -108,45 +108,45 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
 }
 
 /// The share of its cycle that `time` takes, averaged over all reads.
-fn mean_over_reads(cycles: &[Cycle], time: fn(&Cycle) -> f64) -> f64 {
-    let mut weighted = 0.0;
-    let mut all_reads = 0.0;
+fn read_weighted_fraction(cycles: &[Cycle], time_in_state: fn(&Cycle) -> f64) -> f64 {
+    let mut weighted_sum = 0.0;
+    let mut total_reads = 0.0;
     for cycle in cycles {
-        let reads = cycle.count * cycle.reads;
-        weighted += reads * time(cycle) / cycle.length();
-        all_reads += reads;
+        let reads = cycle.count * cycle.read_rate;
+        weighted_sum += reads * time_in_state(cycle) / cycle.length();
+        total_reads += reads;
     }
-    weighted / all_reads
+    weighted_sum / total_reads
 }
 
 /// The share of flows that miss their user's write. The users must write where the replica is,
 /// so that the response to a write takes no time.
-fn missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
+fn predict_missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
     let read_back = flow.steps.last()?;
     let delay = read_back.after.as_ref()?.as_constant()?.as_secs_f64();
     let location = *read_back.at.first()?;
 
     let clients = &caches.clients;
     let writes = clients.rate(OpKind::Write);
-    let some_write_elsewhere = clients.rate_at(OpKind::Write, caches.replica()) < writes;
-    if caches.tier.purge.is_some() || some_write_elsewhere {
+    let has_remote_writers = clients.rate_at(OpKind::Write, caches.replica()) < writes;
+    if caches.tier.purge.is_some() || has_remote_writers {
         return None;
     }
 
     // They include one read for each write.
     let reads = clients.rate_at(OpKind::Read, location);
     let mut stale = 0.0;
-    let mut all = 0.0;
+    let mut total = 0.0;
     for cycle in caches.cycles_at(location, reads) {
-        let read_backs = cycle.count * cycle.writes;
-        stale += read_backs * cycle.older_than(delay) / cycle.length();
-        all += read_backs;
+        let read_backs = cycle.count * cycle.write_rate;
+        stale += read_backs * cycle.time_older_than(delay) / cycle.length();
+        total += read_backs;
     }
 
     Some(Expected {
         scope: Scope::for_flow(&flow.name),
-        measure: MetricKey::flow_failures_by(FlowFailure::ReadYourWrites),
-        value: stale / all,
-        formula: MISSED_OWN,
+        metric: MetricKey::flow_failures_by(FlowFailure::ReadYourWrites),
+        value: stale / total,
+        formula: MISSED_OWN_WRITE,
     })
 }

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, Flow, Namespace, Population, UserSessions};
+use edgelag_model::case::{Case, ClientGroup, Flow, Namespace, UserSessions};
 use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::workload::OpKind;
 
 /// The clients of a namespace, known to start all operations as Poisson processes with constant
 /// rates, and to choose keys by the popularity of the namespace.
 pub(super) struct PoissonClients<'a> {
-    populations: Vec<&'a Population>,
+    client_groups: Vec<&'a ClientGroup>,
     read_backs: Vec<&'a Flow>,
 }
 
@@ -29,17 +29,22 @@ impl<'a> PoissonClients<'a> {
             return None;
         }
 
-        let populations: Vec<&Population> = case.clients(index).collect();
-        if populations.is_empty()
-            || populations.iter().any(|it| it.miss_writers.is_some())
-            || !populations.iter().copied().all(is_poisson)
+        let client_groups: Vec<&ClientGroup> = case.clients(index).collect();
+        if client_groups.is_empty()
+            || client_groups
+                .iter()
+                .any(|group| group.miss_writers.is_some())
+            || !client_groups.iter().copied().all(is_poisson)
         {
             return None;
         }
 
         // The steps of flows depend on one another. Formulas know only a write that is read back.
         let mut read_backs = Vec::new();
-        for step in populations.iter().filter_map(|population| population.step) {
+        for step in client_groups
+            .iter()
+            .filter_map(|client_group| client_group.step)
+        {
             let flow = &case.flows[step.flow];
             if !is_read_back(flow) {
                 return None;
@@ -49,43 +54,43 @@ impl<'a> PoissonClients<'a> {
             }
         }
         Some(PoissonClients {
-            populations,
+            client_groups,
             read_backs,
         })
     }
 
-    pub(super) fn populations(&self) -> &[&'a Population] {
-        &self.populations
+    pub(super) fn client_groups(&self) -> &[&'a ClientGroup] {
+        &self.client_groups
     }
 
     /// Whether operations of this kind occur at all.
-    pub(super) fn issue(&self, kind: OpKind) -> bool {
+    pub(super) fn issues(&self, kind: OpKind) -> bool {
         self.rate(kind) > 0.0
     }
 
     /// Operations of this kind per second at all locations.
     pub(super) fn rate(&self, kind: OpKind) -> f64 {
-        self.populations
+        self.client_groups
             .iter()
-            .flat_map(|population| &population.streams)
-            .map(|stream| stream.per_second * stream.mix.share(kind))
+            .flat_map(|client_group| &client_group.streams)
+            .map(|stream| stream.per_second * stream.mix.fraction(kind))
             .sum()
     }
 
     /// Operations of this kind per second at one location.
     pub(super) fn rate_at(&self, kind: OpKind, location: LocationIx) -> f64 {
-        self.populations
+        self.client_groups
             .iter()
-            .flat_map(|population| &population.streams)
+            .flat_map(|client_group| &client_group.streams)
             .filter(|stream| stream.location == location)
-            .map(|stream| stream.per_second * stream.mix.share(kind))
+            .map(|stream| stream.per_second * stream.mix.fraction(kind))
             .sum()
     }
 
     pub(super) fn locations(&self) -> BTreeSet<LocationIx> {
-        self.populations
+        self.client_groups
             .iter()
-            .flat_map(|population| population.at.iter().copied())
+            .flat_map(|client_group| client_group.at.iter().copied())
             .collect()
     }
 
@@ -117,7 +122,7 @@ fn is_read_back(flow: &Flow) -> bool {
         && flow.requires_own_write(1)
         && read
             .requirement
-            .is_some_and(|required| !required.by_version)
+            .is_some_and(|requirement| !requirement.by_version)
         && flow
             .steps
             .iter()
@@ -132,36 +137,36 @@ fn is_undisturbed(namespace: &Namespace) -> bool {
         && namespace.write_timeout.is_none()
         && !namespace.has_faults
         && !namespace.may_fail
-        && !namespace.catalog.popularity().changes_with_time()
+        && !namespace.catalog.popularity().is_time_varying()
         && matches!(namespace.conflicts, ConflictsSpec::Arrival)
 }
 
-fn is_poisson(population: &Population) -> bool {
-    let sessions = population.sessions.as_ref();
+fn is_poisson(client_group: &ClientGroup) -> bool {
+    let sessions = client_group.sessions.as_ref();
     let routes_change = sessions.is_some_and(UserSessions::changes_routes);
-    let rates_are_constant = population
+    let rates_are_constant = client_group
         .streams
         .iter()
         .all(|stream| stream.process.is_steady() && stream.is_regular());
 
     rates_are_constant
         && !routes_change
-        && population.trace.is_none()
-        && population.read_keys.is_none()
-        && population.write_keys.is_none()
-        && population.access_delay.is_none()
-        && population.token.is_none()
-        && population.timeout.is_none()
-        && population.retries.is_none()
-        && population.hedge.is_none()
+        && client_group.trace.is_none()
+        && client_group.read_keys.is_none()
+        && client_group.write_keys.is_none()
+        && client_group.access_delay.is_none()
+        && client_group.token.is_none()
+        && client_group.timeout.is_none()
+        && client_group.retries.is_none()
+        && client_group.hedge.is_none()
 }
 
 /// Keys with nearly the same popularity.
 pub(super) struct KeyClass {
     /// The mean share of the operations that each of them gets.
-    pub(super) share: f64,
+    pub(super) probability: f64,
     /// Their number.
-    pub(super) keys: f64,
+    pub(super) key_count: f64,
 }
 
 /// Keys belong to the same class if their shares differ by less than this ratio. The error of their
@@ -179,14 +184,14 @@ pub(super) fn key_classes(namespace: &Namespace) -> Vec<KeyClass> {
     let mut classes = Vec::new();
     let mut ranges = vec![all_keys];
     while let Some(keys) = ranges.pop() {
-        let first = popularity.share(KeyId(keys.start), Time::ZERO);
-        let last = popularity.share(KeyId(keys.end - 1), Time::ZERO);
+        let first = popularity.fraction(KeyId(keys.start), Time::ZERO);
+        let last = popularity.fraction(KeyId(keys.end - 1), Time::ZERO);
         let count = keys.end - keys.start;
 
         if first.max(last) <= first.min(last) * (1.0 + CLASS_WIDTH) {
             classes.push(KeyClass {
-                share: f64::midpoint(first, last),
-                keys: f64::from(count),
+                probability: f64::midpoint(first, last),
+                key_count: f64::from(count),
             });
         } else {
             let middle = keys.start + count / 2;

@@ -9,7 +9,7 @@ use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::cache::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::network::{Leg, MeanDelays};
-use edgelag_model::replication::{ExchangeKind, PossibleRoute, Route};
+use edgelag_model::replication::{PossibleRoute, ReplicaOpKind, Route};
 use edgelag_model::workload::OpKind;
 
 use super::NANOS_PER_SECOND;
@@ -24,8 +24,8 @@ const MAX_DELAY: Duration = Duration::from_secs(60);
 pub(super) struct Cycle {
     /// How many entries live like this: the keys of one class, in all caches of a location.
     pub(super) count: f64,
-    pub(super) reads: f64,
-    pub(super) writes: f64,
+    pub(super) read_rate: f64,
+    pub(super) write_rate: f64,
     pub(super) fetch: Fetch,
     ttl: f64,
     purge: Option<Purge>,
@@ -35,14 +35,14 @@ pub(super) struct Cycle {
 #[derive(Clone, Copy)]
 pub(super) struct Fetch {
     /// From the miss until the replica is read.
-    there: f64,
+    outbound: f64,
     /// From then until the entry is stored.
-    back: f64,
+    inbound: f64,
 }
 
 impl Fetch {
     pub(super) fn duration(self) -> f64 {
-        self.there + self.back
+        self.outbound + self.inbound
     }
 }
 
@@ -57,49 +57,49 @@ struct Purge {
 impl Cycle {
     /// The mean time from one fetch to the next.
     pub(super) fn length(&self) -> f64 {
-        1.0 / self.reads + self.fetch.there + self.fetch.back + self.usable()
+        1.0 / self.read_rate + self.fetch.outbound + self.fetch.inbound + self.usable_time()
     }
 
     /// The mean time per cycle in which the entry can be used.
-    pub(super) fn usable(&self) -> f64 {
-        decay_integral(self.arriving_purges(), 0.0, self.ttl)
+    pub(super) fn usable_time(&self) -> f64 {
+        decay_integral(self.delivered_purge_rate(), 0.0, self.ttl)
     }
 
     /// The mean time per cycle in which reads are stale.
-    pub(super) fn stale(&self) -> f64 {
-        let back = self.fetch.back;
-        let arriving = self.arriving_purges();
-        let lost = self.writes - arriving;
+    pub(super) fn stale_time(&self) -> f64 {
+        let inbound = self.fetch.inbound;
+        let purge_rate = self.delivered_purge_rate();
+        let loss_rate = self.write_rate - purge_rate;
 
         // Reads that wait for a fetch which has already read the replica can be stale too.
-        let stale_while_fetching = back - decay_integral(self.writes, 0.0, back);
+        let stale_while_fetching = inbound - decay_integral(self.write_rate, 0.0, inbound);
 
         // While the entry is young, a purge that is still under way belongs to a write after the
         // replica was read.
         let purge_delay = self.purge.map_or(0.0, |purge| purge.delay);
-        let young_until = (purge_delay - back).clamp(0.0, self.ttl);
-        let fresh_while_young = exp(-(arriving + lost) * back)
-            * decay_integral(2.0 * arriving + lost, 0.0, young_until);
-        let fresh_later = exp(-arriving * purge_delay - lost * back)
-            * decay_integral(arriving + lost, young_until, self.ttl);
+        let young_until = (purge_delay - inbound).clamp(0.0, self.ttl);
+        let fresh_while_young = exp(-(purge_rate + loss_rate) * inbound)
+            * decay_integral(2.0 * purge_rate + loss_rate, 0.0, young_until);
+        let fresh_later = exp(-purge_rate * purge_delay - loss_rate * inbound)
+            * decay_integral(purge_rate + loss_rate, young_until, self.ttl);
 
-        stale_while_fetching + self.usable() - (fresh_while_young + fresh_later)
+        stale_while_fetching + self.usable_time() - (fresh_while_young + fresh_later)
     }
 
     /// The time per cycle weighted by the number of missed versions, without purges.
-    pub(super) fn behind(&self) -> f64 {
-        let oldest = self.ttl + self.fetch.back;
-        self.writes * oldest * oldest / 2.0
+    pub(super) fn version_lag_integral(&self) -> f64 {
+        let max_age = self.ttl + self.fetch.inbound;
+        self.write_rate * max_age * max_age / 2.0
     }
 
     /// The mean time per cycle in which the entry can be used and was read longer than `age` ago.
-    pub(super) fn older_than(&self, age: f64) -> f64 {
-        (self.ttl + self.fetch.back - age).clamp(0.0, self.ttl)
+    pub(super) fn time_older_than(&self, age: f64) -> f64 {
+        (self.ttl + self.fetch.inbound - age).clamp(0.0, self.ttl)
     }
 
-    fn arriving_purges(&self) -> f64 {
+    fn delivered_purge_rate(&self) -> f64 {
         self.purge
-            .map_or(0.0, |purge| self.writes * (1.0 - purge.loss))
+            .map_or(0.0, |purge| self.write_rate * (1.0 - purge.loss))
     }
 }
 
@@ -136,7 +136,7 @@ impl<'a> EdgeCaches<'a> {
         }
 
         let clients = PoissonClients::new(case, index)?;
-        if clients.issue(OpKind::Update) || clients.issue(OpKind::Delete) {
+        if clients.issues(OpKind::Update) || clients.issues(OpKind::Delete) {
             return None;
         }
 
@@ -168,9 +168,9 @@ impl<'a> EdgeCaches<'a> {
         self.classes
             .iter()
             .map(|class| Cycle {
-                count: class.keys * sub_caches,
-                reads: reads * class.share / sub_caches,
-                writes: writes * class.share,
+                count: class.key_count * sub_caches,
+                read_rate: reads * class.probability / sub_caches,
+                write_rate: writes * class.probability,
                 fetch,
                 ttl: self.tier.ttl.mean.as_secs_f64(),
                 purge,
@@ -194,14 +194,18 @@ impl<'a> EdgeCaches<'a> {
         } = self.namespace;
 
         let mut mean = Fetch {
-            there: 0.0,
-            back: 0.0,
+            outbound: 0.0,
+            inbound: 0.0,
         };
-        let routes = policy.possible_routes(ExchangeKind::Read, location, placement);
-        for PossibleRoute { route, share } in routes {
+        let routes = policy.possible_routes(ReplicaOpKind::Read, location, placement);
+        for PossibleRoute {
+            route,
+            fraction: share,
+        } in routes
+        {
             let fetch = self.fetch_on(route, location);
-            mean.there += share * fetch.there;
-            mean.back += share * fetch.back;
+            mean.outbound += share * fetch.outbound;
+            mean.inbound += share * fetch.inbound;
         }
         mean
     }
@@ -211,13 +215,13 @@ impl<'a> EdgeCaches<'a> {
         let coordinator = route.coordinator();
 
         let mut fetch = Fetch {
-            there: self.mean_delay(Leg::Request, location, coordinator),
-            back: self.mean_delay(Leg::Response, location, coordinator),
+            outbound: self.mean_delay(Leg::Request, location, coordinator),
+            inbound: self.mean_delay(Leg::Response, location, coordinator),
         };
-        let coordinator_answers = route.serving_replica().is_some() && coordinator == replica;
-        if !coordinator_answers {
-            fetch.there += self.network.one_way(Leg::ReadRequest, coordinator, replica);
-            fetch.back += self
+        let coordinator_serves_read = route.serving_replica().is_some() && coordinator == replica;
+        if !coordinator_serves_read {
+            fetch.outbound += self.network.one_way(Leg::ReadRequest, coordinator, replica);
+            fetch.inbound += self
                 .network
                 .one_way(Leg::ReadResponse, coordinator, replica);
         }

@@ -5,7 +5,7 @@
 
 use edgelag_base::math::exp;
 use edgelag_base::{LocationIx, NamespaceIx};
-use edgelag_model::cache::{EvictionSpec, Limit, Tier};
+use edgelag_model::cache::{CapacityLimit, EvictionSpec, Tier};
 use edgelag_model::case::{Case, MetricKey};
 use edgelag_model::station::ServerRole;
 use edgelag_plan::TURNOVERS;
@@ -32,13 +32,13 @@ const MIN_ENTRIES: f64 = 100.0;
 /// The hit ratio of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     let caches = EdgeCaches::new(case, index)?;
-    let begins = caches.namespace.begins;
-    let entries_expire = caches.tier.ttl.mean < case.duration.since(begins);
+    let starts_at = caches.namespace.starts_at;
+    let entries_expire = caches.tier.ttl.mean < case.duration.since(starts_at);
     if entries_expire || caches.tier.purge.is_some() || !caches.clients.read_backs().is_empty() {
         return None;
     }
 
-    let warmup = case.warmup.since(begins).as_secs_f64();
+    let warmup = case.warmup.since(starts_at).as_secs_f64();
     let mut common_eviction = None;
     let mut reads = 0.0;
     let mut hits = 0.0;
@@ -50,13 +50,13 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
         common_eviction = Some(eviction);
 
         let cycles = caches.cycles_at(readers.location, readers.reads);
-        let stay = eviction.stay(&cycles, entries)?;
-        if warmup < TURNOVERS * stay {
+        let lifetime = eviction.characteristic_time(&cycles, entries)?;
+        if warmup < TURNOVERS * lifetime {
             return None;
         }
 
         reads += readers.reads;
-        hits += eviction.hits_per_second(&cycles, stay);
+        hits += eviction.hits_per_second(&cycles, lifetime);
     }
 
     let formula = common_eviction.map_or(LRU, Eviction::formula);
@@ -84,10 +84,10 @@ fn capacity_at(case: &Case, index: NamespaceIx, location: LocationIx) -> Option<
         _ => return None,
     };
 
-    let limits_entries = matches!(caches.capacity.limit, Limit::Entries(_));
-    let has_other_users =
+    let limits_entries = matches!(caches.capacity.limit, CapacityLimit::Entries(_));
+    let has_other_namespaces =
         caches.is_shared && case.namespaces_by_host(ServerRole::Edge)[location].len() > 1;
-    if !limits_entries || has_other_users || caches.entries < MIN_ENTRIES {
+    if !limits_entries || has_other_namespaces || caches.entries < MIN_ENTRIES {
         return None;
     }
 
@@ -107,7 +107,7 @@ enum Eviction {
 /// How often a key is in the cache, if entries stay for a given time.
 struct Occupancy {
     /// The share of time in which it has an entry.
-    share: f64,
+    fraction: f64,
     /// The derivative of `share` by the time for which entries stay.
     slope: f64,
 }
@@ -120,30 +120,31 @@ impl Eviction {
         }
     }
 
-    fn hits_per_second(self, cycles: &[Cycle], stay: f64) -> f64 {
+    fn hits_per_second(self, cycles: &[Cycle], lifetime: f64) -> f64 {
         cycles
             .iter()
-            .map(|cycle| cycle.count * cycle.reads * self.occupancy(cycle, stay).share)
+            .map(|cycle| cycle.count * cycle.read_rate * self.occupancy(cycle, lifetime).fraction)
             .sum()
     }
 
-    fn occupancy(self, cycle: &Cycle, stay: f64) -> Occupancy {
-        let reads = cycle.reads;
+    fn occupancy(self, cycle: &Cycle, lifetime: f64) -> Occupancy {
+        let reads = cycle.read_rate;
         let reads_during_fetch = reads * cycle.fetch.duration();
 
         match self {
             Eviction::Lru => {
-                let unread = exp(-reads * stay);
-                let divisor = 1.0 + reads_during_fetch * unread;
+                let idle_probability = exp(-reads * lifetime);
+                let divisor = 1.0 + reads_during_fetch * idle_probability;
                 Occupancy {
-                    share: (1.0 - unread) / divisor,
-                    slope: reads * unread * (1.0 + reads_during_fetch) / (divisor * divisor),
+                    fraction: (1.0 - idle_probability) / divisor,
+                    slope: reads * idle_probability * (1.0 + reads_during_fetch)
+                        / (divisor * divisor),
                 }
             }
             Eviction::Fifo => {
-                let divisor = 1.0 + reads_during_fetch + reads * stay;
+                let divisor = 1.0 + reads_during_fetch + reads * lifetime;
                 Occupancy {
-                    share: reads * stay / divisor,
+                    fraction: reads * lifetime / divisor,
                     slope: reads * (1.0 + reads_during_fetch) / (divisor * divisor),
                 }
             }
@@ -152,7 +153,7 @@ impl Eviction {
 
     /// The time for which entries stay if this number of them fits, in seconds, by Newton's method.
     /// `None` if all keys fit.
-    fn stay(self, cycles: &[Cycle], entries: f64) -> Option<f64> {
+    fn characteristic_time(self, cycles: &[Cycle], entries: f64) -> Option<f64> {
         const MAX_STEPS: u32 = 100;
         const RELATIVE_TOLERANCE: f64 = 1e-12;
 
@@ -161,22 +162,26 @@ impl Eviction {
             return None;
         }
 
-        let reads: f64 = cycles.iter().map(|cycle| cycle.count * cycle.reads).sum();
-        let mut stay = entries / reads;
+        let reads: f64 = cycles
+            .iter()
+            .map(|cycle| cycle.count * cycle.read_rate)
+            .sum();
+        let mut lifetime = entries / reads;
         for _ in 0..MAX_STEPS {
-            let mut held = 0.0;
+            let mut cached_entries = 0.0;
             let mut slope = 0.0;
             for cycle in cycles {
-                let occupancy = self.occupancy(cycle, stay);
-                held += cycle.count * occupancy.share;
+                let occupancy = self.occupancy(cycle, lifetime);
+                cached_entries += cycle.count * occupancy.fraction;
                 slope += cycle.count * occupancy.slope;
             }
 
-            let next = (stay + (entries - held) / slope).clamp(stay / 2.0, stay * 2.0);
-            if (next / stay - 1.0).abs() < RELATIVE_TOLERANCE {
+            let next = (lifetime + (entries - cached_entries) / slope)
+                .clamp(lifetime / 2.0, lifetime * 2.0);
+            if (next / lifetime - 1.0).abs() < RELATIVE_TOLERANCE {
                 return Some(next);
             }
-            stay = next;
+            lifetime = next;
         }
         None
     }

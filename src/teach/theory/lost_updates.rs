@@ -39,50 +39,55 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
     }
 
     let clients = PoissonClients::new(case, index)?;
-    let has_other_writes = clients.issue(OpKind::Write) || clients.issue(OpKind::Delete);
-    if has_other_writes || !clients.issue(OpKind::Update) {
+    let has_other_writes = clients.issues(OpKind::Write) || clients.issues(OpKind::Delete);
+    if has_other_writes || !clients.issues(OpKind::Update) {
         return None;
     }
 
     let updates = clients.rate(OpKind::Update);
-    let duration = update_duration(case, &clients, namespace.placement.at[0])?.as_secs_f64();
-    let mut kept = 0.0;
-    let mut overwritten = 0.0;
+    let duration = race_window(case, &clients, namespace.placement.at[0])?.as_secs_f64();
+    let mut kept_fraction = 0.0;
+    let mut overwritten_fraction = 0.0;
     for class in key_classes(namespace) {
-        let weight = class.keys * class.share;
-        let concurrent_updates = updates * class.share * duration;
-        kept += weight * (1.0 / (1.0 + concurrent_updates));
-        overwritten += weight * -exp_m1(-concurrent_updates);
+        let weight = class.key_count * class.probability;
+        let concurrent_updates = updates * class.probability * duration;
+        kept_fraction += weight * (1.0 / (1.0 + concurrent_updates));
+        overwritten_fraction += weight * -exp_m1(-concurrent_updates);
     }
 
-    let share = |metric| MetricKey::rate(OpKind::Update, metric);
+    let rate_key = |metric| MetricKey::rate(OpKind::Update, metric);
     Some(vec![
-        Expected::new(namespace, share(MetricName::IncrementsKept), kept, KEPT),
         Expected::new(
             namespace,
-            share(MetricName::OverwrittenUpdates),
-            overwritten,
+            rate_key(MetricName::IncrementsKept),
+            kept_fraction,
+            KEPT,
+        ),
+        Expected::new(
+            namespace,
+            rate_key(MetricName::OverwrittenUpdates),
+            overwritten_fraction,
             OVERWRITTEN,
         ),
         Expected::new(
             namespace,
-            share(MetricName::LostUpdates),
-            overwritten,
+            rate_key(MetricName::LostUpdates),
+            overwritten_fraction,
             OVERWRITTEN,
         ),
     ])
 }
 
 /// The time from the read to the write at the replica, if it is the same for all updates.
-fn update_duration(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Duration> {
+fn race_window(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Duration> {
     let mut durations = Vec::new();
-    for population in clients.populations() {
-        if population.is_triggered() {
+    for client_group in clients.client_groups() {
+        if client_group.is_triggered() {
             continue;
         }
-        let think = population.think.as_ref();
+        let think = client_group.think.as_ref();
         let think = think.map_or(Some(Duration::ZERO), Dist::as_constant)?;
-        for &location in &population.at {
+        for &location in &client_group.at {
             durations.push(think + constant_round_trip(case, location, replica)?);
         }
     }

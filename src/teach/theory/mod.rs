@@ -11,7 +11,7 @@ mod queues;
 mod quorums;
 
 use edgelag_base::NamespaceIx;
-use edgelag_experiment::{CaseSummary, Row, Scope};
+use edgelag_experiment::{CaseSummary, Scope, SummaryRow};
 use edgelag_model::case::{Case, MetricKey, Namespace};
 
 const NANOS_PER_SECOND: f64 = 1e9;
@@ -31,7 +31,7 @@ pub(crate) struct Formula {
 #[derive(Clone, PartialEq, Debug)]
 pub struct TheoryRow {
     /// The estimate of the simulation.
-    pub simulated: Row,
+    pub simulated: SummaryRow,
     /// The value of the formula, in the same unit.
     pub theory: f64,
     /// The estimate minus the value of the formula, in standard errors; `None` if the error is
@@ -45,25 +45,25 @@ pub struct TheoryRow {
 #[derive(Clone, Debug)]
 struct Expected {
     scope: Scope,
-    measure: MetricKey,
+    metric: MetricKey,
     value: f64,
     formula: Formula,
 }
 
 impl Expected {
     /// A value of a namespace over all locations.
-    fn new(namespace: &Namespace, measure: MetricKey, value: f64, formula: Formula) -> Expected {
+    fn new(namespace: &Namespace, metric: MetricKey, value: f64, formula: Formula) -> Expected {
         Expected {
             scope: Scope::for_namespace(&namespace.name),
-            measure,
+            metric,
             value,
             formula,
         }
     }
 
     /// Pairs the value with its estimate; `None` if the summary has no such row.
-    fn beside_estimate(&self, summary: &CaseSummary) -> Option<TheoryRow> {
-        let row = summary.get(&self.scope, self.measure)?;
+    fn compare_with(&self, summary: &CaseSummary) -> Option<TheoryRow> {
+        let row = summary.get(&self.scope, self.metric)?;
         let difference = row.estimate.value - self.value;
         let standard_error = row.variation.standard_error();
 
@@ -77,18 +77,18 @@ impl Expected {
 }
 
 /// The estimates of a case for which a formula is known.
-pub fn beside_theory(case: &Case, summary: &CaseSummary) -> Vec<TheoryRow> {
-    let mut expected = Vec::new();
+pub fn compare_with_theory(case: &Case, summary: &CaseSummary) -> Vec<TheoryRow> {
+    let mut predictions = Vec::new();
     for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
-        expected.extend(caches::expected(case, index).unwrap_or_default());
-        expected.extend(limited_caches::expected(case, index));
-        expected.extend(quorums::expected(case, index).unwrap_or_default());
-        expected.extend(lost_updates::expected(case, index).unwrap_or_default());
+        predictions.extend(caches::expected(case, index).unwrap_or_default());
+        predictions.extend(limited_caches::expected(case, index));
+        predictions.extend(quorums::expected(case, index).unwrap_or_default());
+        predictions.extend(lost_updates::expected(case, index).unwrap_or_default());
     }
-    expected.extend(queues::expected(case).unwrap_or_default());
+    predictions.extend(queues::expected(case).unwrap_or_default());
 
-    expected
+    predictions
         .iter()
-        .filter_map(|expected| expected.beside_estimate(summary))
+        .filter_map(|prediction| prediction.compare_with(summary))
         .collect()
 }

@@ -16,7 +16,7 @@ impl RoundTrip {
     pub(super) fn cdf(self, time: f64) -> f64 {
         let a = self.request;
         let b = if nearly_equal(a, self.response) {
-            nudged(self.response)
+            perturb(self.response)
         } else {
             self.response
         };
@@ -25,9 +25,9 @@ impl RoundTrip {
 
     /// The time by which practically all responses have arrived, where integrals can end.
     pub(super) fn upper_bound(self) -> f64 {
-        const MEANS: f64 = 60.0;
+        const MEAN_MULTIPLIER: f64 = 60.0;
 
-        self.request.max(self.response) * MEANS
+        self.request.max(self.response) * MEAN_MULTIPLIER
     }
 }
 
@@ -42,30 +42,29 @@ pub(super) struct KthFastest {
 impl KthFastest {
     /// The probability that at least `k` responses have arrived by this time.
     pub(super) fn cdf(self, time: f64) -> f64 {
-        let arrived = self.round_trip.cdf(time);
+        let p = self.round_trip.cdf(time);
 
         let mut probability = 0.0;
         for count in self.k..=self.n {
-            probability += binomial(self.n, count)
-                * power(arrived, count)
-                * power(1.0 - arrived, self.n - count);
+            probability +=
+                binomial(self.n, count) * power(p, count) * power(1.0 - p, self.n - count);
         }
         probability
     }
 
     pub(super) fn mean(self) -> f64 {
-        integral(self.round_trip.upper_bound(), |time| 1.0 - self.cdf(time))
+        integrate(self.round_trip.upper_bound(), |time| 1.0 - self.cdf(time))
     }
 
     /// The inverse of [`KthFastest::cdf`], by bisection.
-    pub(super) fn quantile(self, probability: f64) -> f64 {
-        const HALVINGS: u32 = 60;
+    pub(super) fn quantile(self, q: f64) -> f64 {
+        const ITERATIONS: u32 = 60;
 
         let mut low = 0.0;
         let mut high = self.round_trip.upper_bound();
-        for _ in 0..HALVINGS {
+        for _ in 0..ITERATIONS {
             let middle = f64::midpoint(low, high);
-            if self.cdf(middle) < probability {
+            if self.cdf(middle) < q {
                 low = middle;
             } else {
                 high = middle;
@@ -85,12 +84,12 @@ pub(super) fn nearly_equal(a: f64, b: f64) -> bool {
 }
 
 /// A parameter that is just far enough from this one.
-pub(super) fn nudged(parameter: f64) -> f64 {
+pub(super) fn perturb(parameter: f64) -> f64 {
     parameter * (1.0 + MIN_RELATIVE_DIFFERENCE)
 }
 
 /// The integral from 0 to `end`, by Simpson's rule.
-pub(super) fn integral(end: f64, function: impl Fn(f64) -> f64) -> f64 {
+pub(super) fn integrate(end: f64, function: impl Fn(f64) -> f64) -> f64 {
     /// With this many steps, the error is far below that of any simulation.
     const STEPS: u32 = 20_000;
 
@@ -110,7 +109,7 @@ pub(super) fn integral(end: f64, function: impl Fn(f64) -> f64) -> f64 {
 /// The number of ways to choose `k` of `n`.
 pub(super) fn binomial(n: u16, k: u16) -> f64 {
     (0..k)
-        .map(|chosen| f64::from(n - chosen) / f64::from(chosen + 1))
+        .map(|i| f64::from(n - i) / f64::from(i + 1))
         .product()
 }
 

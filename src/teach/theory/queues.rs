@@ -14,22 +14,22 @@ use super::{Expected, Formula, NANOS_PER_SECOND};
 
 const SYMBOLS: &str = "λ requests per second, c servers that each complete μ per second, C(c, λ/μ) \
                        the probability of waiting";
-const BUSY: Formula = Formula {
+const UTILIZATION: Formula = Formula {
     expression: "λ / (cμ)",
     symbols: SYMBOLS,
     source: "A. K. Erlang, 1917; L. Kleinrock, Queueing Systems 1, 1975 (M/M/c)",
 };
 const MEAN_WAIT: Formula = Formula {
     expression: "C(c, λ/μ) / (cμ − λ)",
-    ..BUSY
+    ..UTILIZATION
 };
-const LONG_WAIT: Formula = Formula {
+const P99_WAIT: Formula = Formula {
     expression: "ln(C(c, λ/μ) / 0.01) / (cμ − λ)",
-    ..BUSY
+    ..UTILIZATION
 };
-const WAITING: Formula = Formula {
+const QUEUE_LENGTH: Formula = Formula {
     expression: "λ C(c, λ/μ) / (cμ − λ)",
-    ..BUSY
+    ..UTILIZATION
 };
 
 /// The values of the servers at a single replica that answers all operations of the only namespace;
@@ -44,38 +44,48 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
     }
 
     let station = only_station(case)?;
-    let count = station.concurrency?;
+    let concurrency = station.concurrency?;
     let clients = PoissonClients::new(case, NamespaceIx::from_position(0))?;
     let service_time = mean_service_time(station, &clients)?;
-    let arrivals: f64 = clients
-        .populations()
+    let arrival_rate: f64 = clients
+        .client_groups()
         .iter()
-        .map(|population| population.operations_per_second())
+        .map(|client_group| client_group.operations_per_second())
         .sum();
 
-    let load = arrivals * service_time;
-    let servers = f64::from(count);
+    let load = arrival_rate * service_time;
+    let servers = f64::from(concurrency);
     if load >= servers {
         return None;
     }
 
-    let waiting = probability_of_waiting(count, load);
-    let spare_rate = servers / service_time - arrivals;
-    let mean_wait = waiting / spare_rate;
-    let p99_wait = (ln(waiting / 0.01) / spare_rate).max(0.0);
-    let queue_length = arrivals * waiting / spare_rate;
+    let wait_probability = erlang_c(concurrency, load);
+    let spare_rate = servers / service_time - arrival_rate;
+    let mean_wait = wait_probability / spare_rate;
+    let p99_wait = (ln(wait_probability / 0.01) / spare_rate).max(0.0);
+    let queue_length = arrival_rate * wait_probability / spare_rate;
 
     let at_replica = |metric, stat, value, formula| Expected {
         scope: Scope::from_station(case, station),
-        measure: MetricKey::for_all_ops(metric, stat),
+        metric: MetricKey::for_all_ops(metric, stat),
         value,
         formula,
     };
     Some(vec![
-        at_replica(MetricName::Utilization, Stat::Rate, load / servers, BUSY),
+        at_replica(
+            MetricName::Utilization,
+            Stat::Rate,
+            load / servers,
+            UTILIZATION,
+        ),
         at_replica(MetricName::QueueWait, Stat::Mean, mean_wait, MEAN_WAIT),
-        at_replica(MetricName::QueueWait, Stat::P99, p99_wait, LONG_WAIT),
-        at_replica(MetricName::QueueLength, Stat::Mean, queue_length, WAITING),
+        at_replica(MetricName::QueueWait, Stat::P99, p99_wait, P99_WAIT),
+        at_replica(
+            MetricName::QueueLength,
+            Stat::Mean,
+            queue_length,
+            QUEUE_LENGTH,
+        ),
     ])
 }
 
@@ -92,7 +102,7 @@ fn only_station(case: &Case) -> Option<&StationSpec> {
 fn mean_service_time(station: &StationSpec, clients: &PoissonClients) -> Option<f64> {
     let mut means = Vec::new();
     for kind in OpKind::ALL {
-        if !clients.issue(kind) {
+        if !clients.issues(kind) {
             continue;
         }
 
@@ -102,18 +112,18 @@ fn mean_service_time(station: &StationSpec, clients: &PoissonClients) -> Option<
             // The read and the write of an update do not arrive independently of each other.
             OpKind::Update | OpKind::Delete => return None,
         };
-        means.push(station.service.of(service)?.exponential_mean()? / NANOS_PER_SECOND);
+        means.push(station.service.get(service)?.exponential_mean()? / NANOS_PER_SECOND);
     }
     means.into_iter().all_equal_value().ok()
 }
 
 /// Erlang's C formula, from the recursion of his B formula.
-fn probability_of_waiting(servers: u32, load: f64) -> f64 {
-    let mut blocked = 1.0;
+fn erlang_c(servers: u32, load: f64) -> f64 {
+    let mut erlang_b = 1.0;
     for count in 1..=servers {
-        blocked = load * blocked / (f64::from(count) + load * blocked);
+        erlang_b = load * erlang_b / (f64::from(count) + load * erlang_b);
     }
 
     let utilization = load / f64::from(servers);
-    blocked / (1.0 - utilization * (1.0 - blocked))
+    erlang_b / (1.0 - utilization * (1.0 - erlang_b))
 }

@@ -12,11 +12,11 @@ use edgelag_model::workload::OpKind;
 
 use super::clients::PoissonClients;
 use super::order_statistics::{
-    KthFastest, RoundTrip, binomial, integral, nearly_equal, nudged, power,
+    KthFastest, RoundTrip, binomial, integrate, nearly_equal, perturb, power,
 };
 use super::{Expected, Formula, NANOS_PER_SECOND};
 
-const FRESH: Formula = Formula {
+const FRESH_AT_COMMIT: Formula = Formula {
     expression: "1 − E[e^(−wRc)] E[e^(−w Σ r)]",
     symbols: "1 minus the probability that all R copies serving a read lack the write; 1/w is \
               the mean time until a copy receives a write, c the time until W of the other N − R \
@@ -25,12 +25,12 @@ const FRESH: Formula = Formula {
     source: "P. Bailis et al., Probabilistically Bounded Staleness, PVLDB 5(8), 2012, for \
              exponential delays",
 };
-const VISIBLE: Formula = Formula {
+const TIME_TO_VISIBILITY: Formula = Formula {
     expression: "ln(s / (1 − p)) / (wR)",
     symbols: "the time after a commit until a share p of the reads is fresh; s is the share of \
               stale reads at the commit, R the number of copies serving a read, 1/w the mean \
               time until a copy receives a write",
-    ..FRESH
+    ..FRESH_AT_COMMIT
 };
 const LATENCY: Formula = Formula {
     expression: "the R-th (for writes: W-th) fastest of N round trips",
@@ -41,14 +41,14 @@ const LATENCY: Formula = Formula {
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let namespace = &case.namespaces[index];
-    let quorums = Quorums::new(case, index)?;
+    let model = QuorumModel::new(case, index)?;
 
-    let mut values = latencies(namespace, OpKind::Read, quorums.read_latency());
-    values.extend(latencies(namespace, OpKind::Write, quorums.write_latency()));
+    let mut values = latencies(namespace, OpKind::Read, model.read_latency());
+    values.extend(latencies(namespace, OpKind::Write, model.write_latency()));
 
     // The writes of clients may overlap; only isolated ones follow the formula.
     if namespace.visibility.isolated_writes > 0 {
-        values.extend(visibility(namespace, &quorums)?);
+        values.extend(visibility(namespace, &model)?);
     }
     Some(values)
 }
@@ -63,34 +63,39 @@ fn latencies(namespace: &Namespace, op: OpKind, latency: KthFastest) -> Vec<Expe
 }
 
 /// The share of fresh reads at the commit, and the times until more of them are fresh.
-fn visibility(namespace: &Namespace, quorums: &Quorums) -> Option<Vec<Expected>> {
-    let stale = quorums.stale_at_commit();
+fn visibility(namespace: &Namespace, model: &QuorumModel) -> Option<Vec<Expected>> {
+    let stale = model.stale_at_commit();
     let fresh_at_commit = MetricKey::rate(OpKind::Read, MetricName::FreshAtCommit);
     let mut values = vec![Expected::new(
         namespace,
         fresh_at_commit,
         1.0 - stale,
-        FRESH,
+        FRESH_AT_COMMIT,
     )];
 
     for stat in [Stat::P50, Stat::P99, Stat::P99_9] {
         let still_stale = 1.0 - stat.quantile()?;
-        let time = ln(stale / still_stale) * quorums.write.request / f64::from(quorums.sizes.r);
-        let measure = MetricKey::new(OpKind::Read, MetricName::TVisibility, stat);
-        values.push(Expected::new(namespace, measure, time.max(0.0), VISIBLE));
+        let time = ln(stale / still_stale) * model.write.request / f64::from(model.sizes.r);
+        let metric = MetricKey::new(OpKind::Read, MetricName::TVisibility, stat);
+        values.push(Expected::new(
+            namespace,
+            metric,
+            time.max(0.0),
+            TIME_TO_VISIBILITY,
+        ));
     }
     Some(values)
 }
 
 /// Quorums whose clients are at one location, with the same exponential delays to all replicas.
-struct Quorums {
+struct QuorumModel {
     sizes: QuorumSizes,
     read: RoundTrip,
     write: RoundTrip,
 }
 
-impl Quorums {
-    fn new(case: &Case, index: NamespaceIx) -> Option<Quorums> {
+impl QuorumModel {
+    fn new(case: &Case, index: NamespaceIx) -> Option<QuorumModel> {
         let namespace = &case.namespaces[index];
         let PolicyKind::Quorum(quorum) = namespace.policy.kind() else {
             return None;
@@ -99,13 +104,13 @@ impl Quorums {
 
         let clients = PoissonClients::new(case, index)?;
         let has_caches = namespace.edge.is_some() || namespace.local.is_some();
-        if has_caches || case.has_stations_or_links() || clients.issue(OpKind::Update) {
+        if has_caches || case.has_stations_or_links() || clients.issues(OpKind::Update) {
             return None;
         }
 
         let location = clients.locations().into_iter().exactly_one().ok()?;
         let mean = |leg| common_mean_delay(case, leg, location, &namespace.placement.at);
-        Some(Quorums {
+        Some(QuorumModel {
             sizes,
             read: RoundTrip {
                 request: mean(Leg::ReadRequest)?,
@@ -156,13 +161,13 @@ impl Quorums {
             n: others,
             round_trip: self.write,
         };
-        let rate_at_any = self.write_arrival_rate() * f64::from(r);
-        let arrives_before_commit = rate_at_any
-            * integral(self.write.upper_bound(), |time| {
-                exp(-rate_at_any * time) * (1.0 - commit.cdf(time))
+        let combined_rate = self.write_arrival_rate() * f64::from(r);
+        let arrives_before_commit = combined_rate
+            * integrate(self.write.upper_bound(), |time| {
+                exp(-combined_rate * time) * (1.0 - commit.cdf(time))
             });
 
-        (1.0 - arrives_before_commit) * self.missed_until_read()
+        (1.0 - arrives_before_commit) * self.read_beats_write_probability()
     }
 
     /// The probability that R copies which lack a write at the start of a read still lack it when
@@ -170,7 +175,7 @@ impl Quorums {
     ///
     /// With G(t) = E[exp(−w r); answered by t] for one copy and F(t) the probability of a response
     /// by t, it is C(N, R) ∫ (1 − F)^(N − R) d(G^R).
-    fn missed_until_read(&self) -> f64 {
+    fn read_beats_write_probability(&self) -> f64 {
         let QuorumSizes { n, r, .. } = self.sizes;
         let out = 1.0 / self.read.request;
         let back = 1.0 / self.read.response;
@@ -179,7 +184,7 @@ impl Quorums {
         // G(t) = out · back ∫₀ᵗ ∫₀^(t−r) exp(−x r − back s) ds dr.
         let mut x = self.write_arrival_rate() + out;
         if nearly_equal(x, back) {
-            x = nudged(back);
+            x = perturb(back);
         }
 
         let integrand = |time: f64| {
@@ -189,7 +194,7 @@ impl Quorums {
             let others_are_slower = power(1.0 - self.read.cdf(time), n - r);
             f64::from(r) * power(g, r - 1) * g_derivative * others_are_slower
         };
-        binomial(n, r) * integral(self.read.upper_bound(), integrand)
+        binomial(n, r) * integrate(self.read.upper_bound(), integrand)
     }
 }
 
@@ -202,7 +207,7 @@ fn common_mean_delay(
 ) -> Option<f64> {
     let mut means = Vec::new();
     for &replica in replicas {
-        let delay = case.network.route_delay(leg, client, replica)?;
+        let delay = case.network.rule_delay(leg, client, replica)?;
         means.push(delay.exponential_mean()?);
     }
 

@@ -8,116 +8,120 @@ use flate2::write::GzEncoder;
 use indoc::indoc;
 
 use edgelag_test_support::measurement_files::{line, log, samples};
-use edgelag_test_support::phrases::assert_says;
+use edgelag_test_support::phrases::assert_contains_all;
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 #[test]
-fn named_places_stay_among_many_clients() {
+fn keeps_mapped_location_among_many_unmapped_clients() {
     let strays: String = (0..30)
-        .map(|at| line(&format!("10.0.1.{at}"), 21, at * 6, "0.010"))
+        .map(|index| line(&format!("10.0.1.{index}"), 21, index * 6, "0.010"))
         .collect();
-    let folder = Folder::empty().file("log", log() + &strays);
-    let ran = folder
+    let dir = TestDir::empty().file("log", log() + &strays);
+    let output = dir
         .edgelag("calibrate log --location 10.0.0.1=FRA")
         .run()
         .exits(0);
 
-    assert_says(&ran.stdout(), &["[client.FRA]", "\"10/s\"", "\"0.15/s\""]);
-    assert_says(&ran.stderr(), &["30 senders without a location"]);
+    assert_contains_all(
+        &output.stdout(),
+        &["[client.FRA]", "\"10/s\"", "\"0.15/s\""],
+    );
+    assert_contains_all(&output.stderr(), &["30 senders without a location"]);
 }
 
 /// Each of these seconds has 10 requests, each with a key of its own.
-fn part_of_log(address: &str, seconds: Range<usize>) -> String {
+fn log_segment(address: &str, seconds: Range<usize>) -> String {
     (10 * seconds.start..10 * seconds.end)
-        .map(|at| line(address, 21, at / 10, "0.010").replace("/k", &format!("/{}", at % 10)))
+        .map(|index| {
+            line(address, 21, index / 10, "0.010").replace("/k", &format!("/{}", index % 10))
+        })
         .collect()
 }
 
 /// What `calibrate` says about two files of one log, in both orders.
 #[track_caller]
-fn assert_joined(a: &str, b: &str, parts: &[&str]) {
-    let folder = Folder::empty().file("a", a).file("b", b);
+fn assert_merged(a: &str, b: &str, expected: &[&str]) {
+    let dir = TestDir::empty().file("a", a).file("b", b);
     for files in ["a b", "b a"] {
-        let ran = folder.edgelag(&format!("calibrate {files}")).run().exits(0);
-        assert_says(&ran.stdout(), parts);
+        let output = dir.edgelag(&format!("calibrate {files}")).run().exits(0);
+        assert_contains_all(&output.stdout(), expected);
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn files_of_one_log_are_joined() {
-    let part = |seconds| part_of_log("10.0.0.1", seconds);
+fn merges_log_segments() {
+    let part = |seconds| log_segment("10.0.0.1", seconds);
     let whole = "\"10/s\"    # 2000 requests in 200 s";
 
-    assert_joined(&part(0..100), &part(100..200), &[whole]);
-    assert_joined(&part(0..100), &part(900..1000), &[whole, "1 gap"]);
+    assert_merged(&part(0..100), &part(100..200), &[whole]);
+    assert_merged(&part(0..100), &part(900..1000), &[whole, "1 gap"]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn requests_in_two_files_count_once() {
-    let part = |seconds| part_of_log("10.0.0.1", seconds);
+fn deduplicates_overlapping_segments() {
+    let part = |seconds| log_segment("10.0.0.1", seconds);
     let whole = "\"10/s\"    # 2000 requests in 200 s";
 
-    for (a, b, repeated) in [
+    for (a, b, duplicates) in [
         (0..200, 0..200, "2000 requests of"),
         (0..200, 50..100, "500 requests of"),
         (0..150, 100..200, "500 requests of"),
         (0..110, 100..200, "100 requests of"),
     ] {
-        assert_joined(&part(a), &part(b), &[whole, repeated, "count once"]);
+        assert_merged(&part(a), &part(b), &[whole, duplicates, "count once"]);
     }
 }
 
 /// Both have answered a request for the key 0 in each second.
 #[test]
-fn equal_requests_at_two_servers_count_twice() {
-    let one = part_of_log("10.0.0.1", 0..200);
+fn identical_requests_on_two_servers_count_twice() {
+    let one = log_segment("10.0.0.1", 0..200);
     let other = one.replace("GET /", "GET /b").replace("/b0", "/0");
-    assert_joined(&one, &other, &["\"20/s\"    # 4000 requests in 200 s"]);
+    assert_merged(&one, &other, &["\"20/s\"    # 4000 requests in 200 s"]);
 }
 
 #[test]
-fn compressed_files_are_unpacked() {
+fn decompresses_gzip_input() {
     let (_, text) = &samples()[0];
-    let mut packed = GzEncoder::new(Vec::new(), Compression::default());
-    packed.write_all(text.as_bytes()).unwrap();
-    let folder = Folder::empty()
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    encoder.write_all(text.as_bytes()).unwrap();
+    let dir = TestDir::empty()
         .file("k6", text)
-        .file("k6.gz", packed.finish().unwrap());
+        .file("k6.gz", encoder.finish().unwrap());
 
-    let plain = folder.edgelag("calibrate k6").run().exits(0).stdout();
-    let unpacked = folder.edgelag("calibrate k6.gz").run().exits(0).stdout();
+    let plain = dir.edgelag("calibrate k6").run().exits(0).stdout();
+    let unpacked = dir.edgelag("calibrate k6.gz").run().exits(0).stdout();
     assert_eq!(unpacked.replace("k6.gz", "k6"), plain);
 }
 
 #[test]
-fn other_files_are_refused() {
-    let folder = Folder::empty()
+fn rejects_unrecognized_files() {
+    let dir = TestDir::empty()
         .file("empty", "")
         .file("noise", [0xFF, 0, 7, 200].repeat(99))
         .file("text", "Dear Sir\n");
 
     let mut messages = Transcript::default();
     for name in ["empty", "noise", "text", "none", "."] {
-        folder
-            .edgelag(&format!("calibrate {name} -o out.toml"))
+        dir.edgelag(&format!("calibrate {name} -o out.toml"))
             .run()
             .exits(2)
-            .prints_nothing()
+            .no_stdout()
             .add_stderr_to(&mut messages, name);
     }
     messages.assert_eq(stored("calibrate/other_files_are_refused"));
 
-    assert!(!folder.at("out.toml").exists());
+    assert!(!dir.join("out.toml").exists());
 }
 
 /// Over 100 s: 3 requests a second from one address, of which each third writes, and 1 from
 /// another. Each key is used four times, so all are equally popular.
 #[test]
-fn logs_have_traffic_by_location_and_keys() {
+fn infers_per_location_traffic_and_keys_from_log() {
     let mut log = String::new();
     for request in 0..400 {
         let address = if request % 4 == 0 {
@@ -132,14 +136,14 @@ fn logs_have_traffic_by_location_and_keys() {
         log += &format!("{address} - - [{date}] \"{method} /{key} HTTP/1.1\" 200 512\n");
     }
 
-    let folder = Folder::empty().file("access.log", log);
-    let text = folder
+    let dir = TestDir::empty().file("access.log", log);
+    let text = dir
         .edgelag("calibrate access.log --location 10.0.0.1=FRA")
         .run()
         .exits(0)
         .stdout();
 
-    for words in [
+    for expected in [
         "this log has no times",
         indoc! {r#"
             [client.FRA]
@@ -151,7 +155,7 @@ fn logs_have_traffic_by_location_and_keys() {
         "count = 100",
         r#"size = "512B""#,
     ] {
-        assert!(text.contains(words), "no {words}\n{text}");
+        assert!(text.contains(expected), "no {expected}\n{text}");
     }
 
     assert_text(
@@ -163,20 +167,19 @@ fn logs_have_traffic_by_location_and_keys() {
 /// A dashboard with 300 reads and a log of 100, in both orders. The folder of the result is
 /// missing.
 #[test]
-fn the_file_with_more_samples_gives_the_service_times() {
+fn service_times_come_from_largest_sample() {
     let log =
         "10.0.0.1 - - [21/Dec/2026:08:40:09 +0530] \"GET /a HTTP/1.1\" 200 512 \"-\" \"a\" 0.016\n";
     let summary = "operation,count,p50_ms,p90_ms\nread,300,13,20\n";
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("access.log", log.repeat(100))
         .file("many.csv", summary);
 
     for files in ["access.log many.csv", "many.csv access.log"] {
-        folder
-            .edgelag(&format!("calibrate {files} -o a/b/out.toml --force"))
+        dir.edgelag(&format!("calibrate {files} -o a/b/out.toml --force"))
             .run()
             .exits(0);
-        let text = folder.text("a/b/out.toml");
+        let text = dir.text("a/b/out.toml");
         assert!(text.contains(r#"service.read = { p50 = "13ms""#), "{text}");
         assert!(
             text.contains("# not used: access.log, reads, 100 samples: least 16ms"),
@@ -188,21 +191,24 @@ fn the_file_with_more_samples_gives_the_service_times() {
 /// The limit is only a time-out. Work that grows with the square of the hosts takes minutes.
 #[test]
 #[ignore = "slow"]
-fn fping_may_have_many_hosts() {
+fn fping_input_scales_to_many_hosts() {
     const HOSTS: usize = 40_000;
 
     let text: String = (0..HOSTS)
         .map(|host| format!("h{host}.example : [0], 64 bytes, 1.5 ms (1.5 avg, 0% loss)\n"))
         .collect();
-    let folder = Folder::empty().file("fping.txt", text);
-    let ran = folder.edgelag("calibrate fping.txt").cpu_limit(60).run();
+    let dir = TestDir::empty().file("fping.txt", text);
+    let output = dir.edgelag("calibrate fping.txt").cpu_limit(60).run();
 
-    assert_eq!(ran.exits(0).stdout().matches(r#"= "1.5ms""#).count(), HOSTS);
+    assert_eq!(
+        output.exits(0).stdout().matches(r#"= "1.5ms""#).count(),
+        HOSTS
+    );
 }
 
 /// One read a second, of seven pages. One visitor sends a tenth of them.
 #[test]
-fn an_ordinary_access_log_is_calibrated_and_replayed() {
+fn calibrates_and_replays_plain_access_log() {
     let mut log = String::new();
     for second in 0..400 {
         let visitor = if second % 10 == 0 { 1 } else { second % 200 };
@@ -212,7 +218,7 @@ fn an_ordinary_access_log_is_calibrated_and_replayed() {
     }
 
     let store = "trials = 2\nnamespace.store.replicas = ['FRA']";
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("access.log", &log)
         .file(
             "fitted.toml",
@@ -223,12 +229,9 @@ fn an_ordinary_access_log_is_calibrated_and_replayed() {
             format!("{store}\nclient.users = {{ at = 'FRA', trace.file = 'access.log' }}"),
         );
 
-    folder
-        .edgelag("calibrate access.log -o m.toml")
-        .run()
-        .exits(0);
+    dir.edgelag("calibrate access.log -o m.toml").run().exits(0);
     for file in ["fitted.toml", "replayed.toml"] {
-        let ran = folder.edgelag(&format!("run {file}")).run().exits(0);
-        assert_says(&ran.stdout(), &["1 read/s", "7 keys"]);
+        let output = dir.edgelag(&format!("run {file}")).run().exits(0);
+        assert_contains_all(&output.stdout(), &["1 read/s", "7 keys"]);
     }
 }

@@ -2,15 +2,15 @@
 
 use edgelag_test_support::fixtures::workloads::SHOP;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// By hand: 8 reads and 1 write per second are 21 and 2.6 million a month. D1 includes 25,000 and
 /// 50 million.
 #[test]
-fn a_cost_of_zero_is_explained() {
-    let folder = Folder::empty().file("shop.toml", SHOP);
+fn explains_zero_cost() {
+    let dir = TestDir::empty().file("shop.toml", SHOP);
     let command = "run shop.toml --on d1-replicas,dynamodb-mrec";
-    let summary = folder.edgelag(command).run().exits(0).stdout();
+    let summary = dir.edgelag(command).run().exits(0).stdout();
 
     assert!(
         summary.contains("within the plan's allowance, fee excluded for D1 replicas"),
@@ -19,9 +19,9 @@ fn a_cost_of_zero_is_explained() {
 }
 
 #[test]
-fn an_exceeded_limit_names_its_namespace() {
-    let folder = Folder::empty().file("shop.toml", SHOP);
-    let summary = folder
+fn exceeded_limit_names_namespace() {
+    let dir = TestDir::empty().file("shop.toml", SHOP);
+    let summary = dir
         .edgelag("run shop.toml --on etcd,vercel-edge-config")
         .run()
         .stdout();
@@ -32,13 +32,15 @@ fn an_exceeded_limit_names_its_namespace() {
 }
 
 #[test]
-fn one_system_does_not_replace_the_results_of_a_comparison() {
-    let folder = Folder::empty().file("shop.toml", SHOP);
+fn single_system_run_keeps_comparison_results() {
+    let dir = TestDir::empty().file("shop.toml", SHOP);
     for systems in ["etcd,dynamo-quorum", "etcd"] {
-        folder
-            .edgelag(&format!("run shop.toml --on {systems}"))
+        dir.edgelag(&format!("run shop.toml --on {systems}"))
             .run()
             .exits(0);
     }
-    assert_eq!(folder.names("results"), ["shop-on-etcd", "shop-on-systems"]);
+    assert_eq!(
+        dir.file_names("results"),
+        ["shop-on-etcd", "shop-on-systems"]
+    );
 }

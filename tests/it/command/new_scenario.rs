@@ -6,11 +6,11 @@ use edgelag_model::workload::OpKind;
 use edgelag_scenario::presets;
 use edgelag_test_support::lab::{count_stale, load, load_with, trials};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 fn new_scenario(options: &str) -> String {
     let command = format!("new {options}");
-    Folder::empty()
+    TestDir::empty()
         .edgelag(command.trim())
         .run()
         .exits(0)
@@ -18,8 +18,8 @@ fn new_scenario(options: &str) -> String {
 }
 
 #[test]
-fn it_describes_only_the_workload() {
-    Folder::empty()
+fn describes_only_workload() {
+    TestDir::empty()
         .edgelag("new --on workers-kv")
         .run()
         .exits(0)
@@ -44,7 +44,7 @@ writes = "0.1/s"
 /// and no limit of the system is exceeded.
 #[test]
 #[ignore = "slow"]
-fn it_fits_every_preset() {
+fn loads_without_warnings_on_every_preset() {
     let mut options = vec![String::new()];
     options.extend(
         presets()
@@ -62,7 +62,7 @@ fn it_fits_every_preset() {
         let case = &scenario.cases[0];
         let operations = case.simulated_operations() * f64::from(case.rounds.first());
         assert!(operations < 4e7, "{options}: {operations}");
-        assert!(case.populations[0].writes_per_second() > 0.0);
+        assert!(case.client_groups[0].writes_per_second() > 0.0);
     }
 
     assert!(warnings.is_empty(), "{warnings:#?}");
@@ -71,7 +71,7 @@ fn it_fits_every_preset() {
 /// The presets of incidents name the replica that fails, which other systems may not have.
 #[test]
 #[ignore = "slow"]
-fn it_runs_on_other_systems() {
+fn loads_on_other_systems() {
     let systems = ["sweep.system=['etcd', 'dynamodb-mrec', 'workers-kv']".to_owned()];
     assert_eq!(load_with(&new_scenario(""), &systems).cases.len(), 3);
 
@@ -89,26 +89,25 @@ fn it_runs_on_other_systems() {
 fn no_write_fails_on_workers_kv() {
     let mut writes = 0;
     for trial in trials(&format!("trials = 10\n{}", new_scenario("--on workers-kv"))) {
-        let tally = &trial.namespaces[0];
-        let failed: u64 = tally
+        let counters = &trial.namespaces[0];
+        let failed: u64 = counters
             .timeline
             .iter()
             .map(|slice| slice.counts.failed())
             .sum();
         assert_eq!(failed, 0);
-        writes += tally.all.op(OpKind::Write).latency.count();
+        writes += counters.all.op(OpKind::Write).latency.count();
 
-        let (_, stale) = count_stale(tally);
+        let (_, stale) = count_stale(counters);
         assert!(stale > 0);
     }
     assert!(writes > 200, "{writes}");
 }
 
 #[test]
-fn it_needs_one_system() {
-    let folder = Folder::empty();
-    folder
-        .edgelag("new --on etcd,zookeeper")
+fn rejects_multiple_systems() {
+    let dir = TestDir::empty();
+    dir.edgelag("new --on etcd,zookeeper")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"

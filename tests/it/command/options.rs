@@ -6,10 +6,10 @@ use snapbox::str;
 use edgelag_test_support::fixtures::workloads::WORKLOAD;
 use edgelag_test_support::scenario_text::SMALL;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 #[test]
-fn varied_values_give_the_results_of_a_sweep() {
+fn vary_matches_equivalent_sweep() {
     let cached = formatdoc! {r#"
         {SMALL}
         [namespace.kv.cache.upper]
@@ -21,25 +21,25 @@ fn varied_values_give_the_results_of_a_sweep() {
         "namespace.kv.cache.upper.ttl" = ["1s", "4s"]
         seed = [1, 2]
     "#};
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("s.toml", &cached)
         .file("s-varied.toml", format!("{cached}{sweep}"));
 
     let varied = "run s.toml --vary upper.ttl=1s,4s --vary seed=1,2";
-    folder.edgelag(varied).run().exits(0);
-    folder.edgelag("run s-varied.toml -o sweep").run().exits(0);
+    dir.edgelag(varied).run().exits(0);
+    dir.edgelag("run s-varied.toml -o sweep").run().exits(0);
 
     assert_eq!(
-        folder.text("results/s-varied/summary.csv"),
-        folder.text("sweep/summary.csv")
+        dir.text("results/s-varied/summary.csv"),
+        dir.text("sweep/summary.csv")
     );
-    let manifest = folder.text("results/s-varied/run.json");
+    let manifest = dir.text("results/s-varied/run.json");
     assert!(manifest.contains(&format!("edgelag {varied} --trials")));
 }
 
 #[test]
-fn the_end_of_several_keys_is_an_error_that_lists_them() {
-    Folder::empty()
+fn ambiguous_key_suffix_lists_candidates() {
+    TestDir::empty()
         .edgelag("check preset:workers-kv --set upper.ttl=1h --set ttl=30s")
         .run()
         .exits(2)
@@ -57,8 +57,8 @@ error: 2 keys end with `ttl`
 
 /// Workers KV accepts no TTL below 30 s, and its preset refreshes entries 10 s before they expire.
 #[test]
-fn a_ttl_below_the_minimum_is_a_row_that_is_not_allowed() {
-    let summary = Folder::empty()
+fn ttl_below_minimum_marks_row_as_disallowed() {
+    let summary = TestDir::empty()
         .file("s.toml", WORKLOAD)
         .edgelag("run s.toml --on workers-kv --vary ttl=5s,30s,60s")
         .run()
@@ -74,24 +74,24 @@ fn a_ttl_below_the_minimum_is_a_row_that_is_not_allowed() {
 }
 
 #[test]
-fn nobody_is_told_that_systems_replace_a_preset() {
-    let folder = Folder::empty();
-    folder.edgelag("new s.toml --on workers-kv").run().exits(0);
+fn overriding_preset_system_prints_no_note() {
+    let dir = TestDir::empty();
+    dir.edgelag("new s.toml --on workers-kv").run().exits(0);
 
     for scenario in ["s.toml", "preset:workers-kv"] {
         let command = format!("run {scenario} --on etcd,dynamo-quorum --duration 1s --trials 1");
-        let messages = folder.edgelag(&command).run().exits(0).stderr();
+        let messages = dir.edgelag(&command).run().exits(0).stderr();
         assert!(!messages.contains("replaces"), "{messages}");
     }
 }
 
 #[test]
-fn the_help_lists_thirteen_commands_in_groups() {
-    let help = Folder::empty().edgelag("--help").run().exits(0).stdout();
+fn help_groups_list_all_commands() {
+    let help = TestDir::empty().edgelag("--help").run().exits(0).stdout();
     assert!(help.ends_with("Start with `edgelag new my.toml`, then `edgelag run my.toml`.\n"));
 
     // The completions come from the commands themselves, so a command without a group shows here.
-    let completions = Folder::empty()
+    let completions = TestDir::empty()
         .edgelag("generate completions fish")
         .run()
         .stdout();
@@ -116,11 +116,11 @@ fn the_help_lists_thirteen_commands_in_groups() {
 
 #[test]
 #[ignore = "slow"]
-fn no_progress_prints_no_progress() {
+fn no_progress_flag_suppresses_progress() {
     for command in ["run", "why"] {
-        let folder = Folder::with_small();
+        let dir = TestDir::with_small();
         for (option, has_progress) in [("", true), ("--no-progress", false)] {
-            let command = folder.edgelag(&format!("{command} small.toml {option}"));
+            let command = dir.edgelag(&format!("{command} small.toml {option}"));
             let messages = command.env("EDGELAG_PROGRESS_MS", "0").run().stderr();
             assert_eq!(messages.contains("progress: "), has_progress, "{messages}");
         }

@@ -13,12 +13,12 @@ use snapbox::str;
 
 use edgelag_test_support::scenario_text::SMALL;
 
-use crate::edgelag::{Edgelag, Folder, Ran, signal, until};
+use crate::edgelag::{CommandOutput, Edgelag, TestDir, signal, wait_until};
 
-const MINE: &str = "a week of work\n";
+const USER_DATA: &str = "a week of work\n";
 
 /// Settings with which a command would take many minutes.
-const LONG: &str = "--set duration=100000s --set sample=off --trials 1000";
+const SLOW_OPTIONS: &str = "--set duration=100000s --set sample=off --trials 1000";
 
 /// The files that `s.toml` reads.
 const SCENARIO_FILES: &[&str] = &["s.toml", "base.toml", "rtt.csv", "trace.csv"];
@@ -72,7 +72,7 @@ const WRITERS: &[Writer] = &[
 ];
 
 /// A folder with the inputs of all [`WRITERS`].
-fn inputs() -> Folder {
+fn input_dir() -> TestDir {
     let base = SMALL.replace(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "rtt.csv""#);
     let scenario = indoc! {r#"
         extends = "base.toml"
@@ -84,7 +84,7 @@ fn inputs() -> Folder {
     let request =
         "10.0.0.1 - - [21/Dec/2026:08:40:09 +0000] \"GET /a HTTP/1.1\" 200 512 \"-\" \"a\" 0.016\n";
 
-    Folder::empty()
+    TestDir::empty()
         .file("s.toml", scenario)
         .file("base.toml", base)
         .file(
@@ -114,12 +114,12 @@ fn inputs() -> Folder {
 }
 
 /// The content of each file below a folder.
-fn contents(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+fn read_tree(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = BTreeMap::new();
-    for entry in fs::read_dir(folder).unwrap() {
+    for entry in fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
-            files.extend(contents(&path));
+            files.extend(read_tree(&path));
         } else {
             files.insert(path.clone(), fs::read(path).unwrap_or_default());
         }
@@ -127,21 +127,21 @@ fn contents(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files
 }
 
-fn edgelag(folder: &Folder, command: &str) -> Edgelag {
-    let words = command.split(' ').map(|word| word.replace('~', " "));
-    words.fold(folder.edgelag(""), Edgelag::arg)
+fn edgelag(dir: &TestDir, command: &str) -> Edgelag {
+    let args = command.split(' ').map(|arg| arg.replace('~', " "));
+    args.fold(dir.edgelag(""), Edgelag::arg)
 }
 
 /// The command must end at once with this reason, and change no file.
 #[track_caller]
-fn assert_refused(folder: &Folder, command: &str, reason: &str) {
-    let before = contents(&folder.at("."));
-    let ran = edgelag(folder, command).cpu_limit(20).run();
+fn assert_rejected(dir: &TestDir, command: &str, reason: &str) {
+    let before = read_tree(&dir.join("."));
+    let output = edgelag(dir, command).cpu_limit(20).run();
 
-    let message = ran.stderr();
+    let message = output.stderr();
     assert!(message.contains(reason), "{command}: {message}");
-    ran.exits(2).prints_nothing();
-    assert!(contents(&folder.at(".")) == before, "{command}");
+    output.exits(2).no_stdout();
+    assert!(read_tree(&dir.join(".")) == before, "{command}");
 }
 
 /// The names of the commands that a help text lists.
@@ -159,13 +159,13 @@ fn subcommands(help: &str) -> Vec<&str> {
 
 /// The properties below must cover a new command, too.
 #[test]
-fn every_command_that_writes_is_listed() {
-    let folder = Folder::empty();
+fn writer_list_is_complete() {
+    let dir = TestDir::empty();
     let mut commands = vec![String::new()];
-    let mut writing = Vec::new();
+    let mut writers = Vec::new();
 
     while let Some(command) = commands.pop() {
-        let help = folder.edgelag(&format!("{command} --help")).run().stdout();
+        let help = dir.edgelag(&format!("{command} --help")).run().stdout();
         for name in subcommands(&help) {
             commands.push(format!("{command} {name}").trim().to_owned());
         }
@@ -175,149 +175,155 @@ fn every_command_that_writes_is_listed() {
             .any(|option| help.contains(option));
         if has_output {
             assert!(help.contains("--force"), "{command}");
-            writing.push(command);
+            writers.push(command);
         }
     }
 
-    assert!(writing.len() >= 9, "{writing:?}");
-    for command in writing {
-        let writes_folder = ["run", "why", "report"].contains(&command.as_str());
-        let is_listed = WRITERS.iter().any(|it| it.command.starts_with(&command));
-        assert!(writes_folder || is_listed, "{command}");
+    assert!(writers.len() >= 9, "{writers:?}");
+    for command in writers {
+        let writes_dir = ["run", "why", "report"].contains(&command.as_str());
+        let is_listed = WRITERS
+            .iter()
+            .any(|writer| writer.command.starts_with(&command));
+        assert!(writes_dir || is_listed, "{command}");
     }
 }
 
 #[test]
-fn no_command_replaces_an_existing_file_unless_forced() {
+fn overwriting_existing_file_requires_force() {
     for Writer { command, .. } in WRITERS {
-        let folder = inputs().file("mine", MINE).file("empty", "");
-        symlink("mine", folder.at("link")).unwrap();
-        symlink("nowhere", folder.at("broken")).unwrap();
+        let dir = input_dir().file("mine", USER_DATA).file("empty", "");
+        symlink("mine", dir.join("link")).unwrap();
+        symlink("nowhere", dir.join("broken")).unwrap();
         for name in ["mine", "empty", "link", "broken"] {
-            assert_refused(&folder, &format!("{command} {name}"), "already exists");
+            assert_rejected(&dir, &format!("{command} {name}"), "already exists");
         }
 
         // This probe has no store; it gets as far as its first command.
-        let forced = edgelag(&folder, &format!("{command} mine --force"));
+        let forced = edgelag(&dir, &format!("{command} mine --force"));
         if command.starts_with("probe") {
             assert!(!forced.run().stderr().contains("already exists"));
             continue;
         }
 
-        let child = forced.start();
+        let child = forced.spawn();
         if command.starts_with("serve") {
-            until("the log", || folder.text("mine") != MINE);
+            wait_until("the log", || dir.text("mine") != USER_DATA);
             signal(child.id(), "-TERM");
         }
-        let message = Ran::new(child).stderr();
-        assert_ne!(folder.text("mine"), MINE, "{command}: {message}");
+        let message = CommandOutput::new(child).stderr();
+        assert_ne!(dir.text("mine"), USER_DATA, "{command}: {message}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn no_command_replaces_its_input_under_any_name() {
+fn never_overwrites_input_via_any_path() {
     for writer in WRITERS {
         for input in writer.inputs {
-            let folder = inputs();
-            fs::create_dir(folder.at("sub")).unwrap();
-            symlink(input, folder.at("link")).unwrap();
-            fs::hard_link(folder.at(input), folder.at("hard")).unwrap();
+            let dir = input_dir();
+            fs::create_dir(dir.join("sub")).unwrap();
+            symlink(input, dir.join("link")).unwrap();
+            fs::hard_link(dir.join(input), dir.join("hard")).unwrap();
 
             for name in [
                 format!("{input} --force"),
                 format!("./{input}"),
                 format!("sub/../{input} --force"),
                 format!("missing/../{input} --force"),
-                format!("{} --force", folder.at(input).display()),
+                format!("{} --force", dir.join(input).display()),
                 "link --force".to_owned(),
                 "hard --force".to_owned(),
             ] {
                 let command = format!("{} {name}", writer.command);
-                assert_refused(&folder, &command, "is an input of this command");
+                assert_rejected(&dir, &command, "is an input of this command");
             }
         }
     }
 }
 
 #[test]
-fn a_file_behind_standard_input_is_an_input() {
-    let folder = Folder::with_small();
-    let ran = std::process::Command::new(env!("CARGO_BIN_EXE_edgelag"))
+fn redirected_stdin_counts_as_input() {
+    let dir = TestDir::with_small();
+    let output = std::process::Command::new(env!("CARGO_BIN_EXE_edgelag"))
         .args("history export - --force --out small.toml".split(' '))
-        .current_dir(folder.at("."))
-        .stdin(fs::File::open(folder.at("small.toml")).unwrap())
+        .current_dir(dir.join("."))
+        .stdin(fs::File::open(dir.join("small.toml")).unwrap())
         .output()
         .unwrap();
-    assert_eq!(ran.status.code(), Some(2));
-    assert_eq!(folder.text("small.toml"), SMALL);
+    assert_eq!(output.status.code(), Some(2));
+    assert_eq!(dir.text("small.toml"), SMALL);
 }
 
 /// Opens a file as `>>` does.
-fn appending_to(folder: &Folder, name: &str) -> fs::File {
-    let file = fs::File::options().append(true).open(folder.at(name));
+fn open_for_append(dir: &TestDir, name: &str) -> fs::File {
+    let file = fs::File::options().append(true).open(dir.join(name));
     file.unwrap()
 }
 
 #[test]
-fn a_file_behind_standard_output_or_error_is_continued() {
+fn appends_to_redirected_stdout_or_stderr() {
     const EXPORT: &str = "history export small.toml";
-    let history = Folder::with_small().edgelag(EXPORT).run().exits(0).stdout();
+    let history = TestDir::with_small()
+        .edgelag(EXPORT)
+        .run()
+        .exits(0)
+        .stdout();
 
     for out in ["/dev/stdout", "/dev/stdout --force", "log", "/dev/stderr"] {
-        let folder = Folder::with_small().file("log", MINE);
-        let export = folder.edgelag(&format!("{EXPORT} -o {out}"));
-        let log = appending_to(&folder, "log");
+        let dir = TestDir::with_small().file("log", USER_DATA);
+        let export = dir.edgelag(&format!("{EXPORT} -o {out}"));
+        let log = open_for_append(&dir, "log");
         let export = match out {
             "/dev/stderr" => export.stderr_to(log),
             _ => export.stdout_to(log),
         };
 
         export.run().exits(0);
-        assert!(folder.text("log") == format!("{MINE}{history}"), "{out}");
+        assert!(dir.text("log") == format!("{USER_DATA}{history}"), "{out}");
     }
 }
 
 #[test]
-fn an_input_behind_standard_output_is_not_continued() {
-    let folder = Folder::with_small();
-    let export = folder.edgelag("history export small.toml -o /dev/stdout --force");
-    let input = appending_to(&folder, "small.toml");
+fn rejects_stdout_redirected_to_input() {
+    let dir = TestDir::with_small();
+    let export = dir.edgelag("history export small.toml -o /dev/stdout --force");
+    let input = open_for_append(&dir, "small.toml");
 
     export.stdout_to(input).run().exits(2);
-    assert_eq!(folder.text("small.toml"), SMALL);
+    assert_eq!(dir.text("small.toml"), SMALL);
 }
 
 #[test]
-fn the_manifest_that_validate_reads_is_an_input() {
-    let folder = inputs();
-    folder.edgelag("run base.toml -q -o out").run().exits(0);
+fn validate_treats_manifest_as_input() {
+    let dir = input_dir();
+    dir.edgelag("run base.toml -q -o out").run().exits(0);
     let command = "validate out measured.csv --force --chart out/run.json";
-    assert_refused(&folder, command, "is an input of this command");
+    assert_rejected(&dir, command, "is an input of this command");
 }
 
 #[test]
-fn a_refusal_comes_before_the_work() {
-    let folder = inputs().file("mine", MINE);
-    folder.edgelag("run base.toml -q -o out").run().exits(0);
-    let folder = folder.file("out/summary.csv", MINE);
+fn checks_output_path_before_simulating() {
+    let dir = input_dir().file("mine", USER_DATA);
+    dir.edgelag("run base.toml -q -o out").run().exits(0);
+    let dir = dir.file("out/summary.csv", USER_DATA);
 
-    let validate = format!("validate base.toml measured.csv {LONG} --chart");
-    assert_refused(&folder, &format!("{validate} mine"), "already exists");
-    assert_refused(
-        &folder,
-        &format!("run base.toml {LONG} -o out"),
+    let validate = format!("validate base.toml measured.csv {SLOW_OPTIONS} --chart");
+    assert_rejected(&dir, &format!("{validate} mine"), "already exists");
+    assert_rejected(
+        &dir,
+        &format!("run base.toml {SLOW_OPTIONS} -o out"),
         "has changed",
     );
 
-    let unwritable = folder.edgelag(&format!("{validate} mine/chart.svg"));
+    let unwritable = dir.edgelag(&format!("{validate} mine/chart.svg"));
     unwritable.cpu_limit(20).run().exits(4);
 }
 
 #[test]
-fn a_file_that_appears_during_the_work_stays_and_so_does_the_work() {
-    let folder = Folder::empty().file("put", "echo $2 >new; mv new value; echo theirs >probe.csv");
-    let ran = folder
+fn output_race_preserves_both_files() {
+    let dir = TestDir::empty().file("put", "echo $2 >new; mv new value; echo theirs >probe.csv");
+    let output = dir
         .edgelag("probe --writes 5 --write-every 20ms --put")
         .arg("sh put {key} {value}")
         .arg("--get")
@@ -325,30 +331,30 @@ fn a_file_that_appears_during_the_work_stays_and_so_does_the_work() {
         .run()
         .exits(2);
 
-    assert_eq!(folder.text("probe.csv"), "theirs\n");
-    let message = ran.stderr();
-    let (_, kept) = message.split_once("the new content is in ").unwrap();
-    assert!(folder.text(kept.trim()).starts_with("client,op,key,"));
+    assert_eq!(dir.text("probe.csv"), "theirs\n");
+    let message = output.stderr();
+    let (_, fallback_path) = message.split_once("the new content is in ").unwrap();
+    assert!(dir.text(fallback_path.trim()).starts_with("client,op,key,"));
 }
 
 /// The results of a run and of an explanation.
-fn results() -> Folder {
-    let folder = Folder::with_small();
-    folder.edgelag("run small.toml -q -o out").run().exits(0);
-    folder.edgelag("why out -q --trials 2").run().exits(0);
-    folder
+fn dir_with_results() -> TestDir {
+    let dir = TestDir::with_small();
+    dir.edgelag("run small.toml -q -o out").run().exits(0);
+    dir.edgelag("why out -q --trials 2").run().exits(0);
+    dir
 }
 
 /// The manifest must have the checksum of each other file of `out`.
 #[track_caller]
-fn assert_checksums(folder: &Folder) {
-    let manifest = folder.json("out/run.json");
+fn assert_checksums(dir: &TestDir) {
+    let manifest = dir.json("out/run.json");
     let mut expected = serde_json::Map::new();
-    for (name, content) in folder.results("out") {
+    for (name, content) in dir.results("out") {
         if name != "run.json" {
             let hash = Sha256::digest(content);
-            let digits: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
-            expected.insert(name, digits.into());
+            let hex: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
+            expected.insert(name, hex.into());
         }
     }
     assert_eq!(manifest["sha256"], Value::Object(expected));
@@ -356,8 +362,8 @@ fn assert_checksums(folder: &Folder) {
 
 #[test]
 #[ignore = "slow"]
-fn commands_replace_the_results_of_one_another() {
-    let folder = results();
+fn commands_overwrite_each_others_results() {
+    let dir = dir_with_results();
     for command in [
         "report out",
         "why out --count 1",
@@ -367,14 +373,14 @@ fn commands_replace_the_results_of_one_another() {
         "why small.toml -o out --seed 9 --force",
         "run small.toml -o out",
     ] {
-        folder.edgelag(command).run().exits(0);
-        assert_checksums(&folder);
+        dir.edgelag(command).run().exits(0);
+        assert_checksums(&dir);
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn an_edited_result_is_replaced_only_if_forced() {
+fn overwriting_edited_result_requires_force() {
     for (command, name) in [
         ("run small.toml -o out", "summary.csv"),
         ("run small.toml -o out", "report.html"),
@@ -384,42 +390,43 @@ fn an_edited_result_is_replaced_only_if_forced() {
         ("why out", "report.html"),
     ] {
         let path = format!("out/{name}");
-        let folder = results().file(&path, MINE);
-        let shard = folder.edgelag("run small.toml -o shards --shard 1/1");
+        let dir = dir_with_results().file(&path, USER_DATA);
+        let shard = dir.edgelag("run small.toml -o shards --shard 1/1");
         shard.run().exits(0);
 
         let reason = format!("{path} has changed since edgelag wrote it");
-        assert_refused(&folder, command, &reason);
+        assert_rejected(&dir, command, &reason);
 
-        folder.edgelag(command).arg("--force").run().exits(0);
-        assert_checksums(&folder);
+        dir.edgelag(command).arg("--force").run().exits(0);
+        assert_checksums(&dir);
     }
 }
 
 #[test]
-fn an_edit_survives_commands_that_do_not_write_the_file() {
-    let folder = results()
-        .file("out/summary.csv", MINE)
-        .file("out/why.csv", MINE);
-    folder.edgelag("report out").run().exits(0);
-    assert_refused(&folder, "run small.toml -o out", "summary.csv has changed");
+fn edited_file_survives_unrelated_commands() {
+    let dir = dir_with_results()
+        .file("out/summary.csv", USER_DATA)
+        .file("out/why.csv", USER_DATA);
+    dir.edgelag("report out").run().exits(0);
+    assert_rejected(&dir, "run small.toml -o out", "summary.csv has changed");
 
-    let forced = folder.edgelag("run small.toml -o out --force");
+    let forced = dir.edgelag("run small.toml -o out --force");
     forced.run().exits(0);
-    assert_eq!(folder.text("out/why.csv"), MINE);
-    assert!(!folder.at("out/why-1.svg").exists());
+    assert_eq!(dir.text("out/why.csv"), USER_DATA);
+    assert!(!dir.join("out/why-1.svg").exists());
 }
 
 #[test]
-fn a_foreign_file_with_the_name_of_a_result_is_not_replaced() {
-    let folder = Folder::with_small();
-    folder.edgelag("run small.toml -q -o out").run().exits(0);
-    let folder = folder.file("out/why.csv", MINE).file("out/story.png", MINE);
+fn keeps_user_file_named_like_result() {
+    let dir = TestDir::with_small();
+    dir.edgelag("run small.toml -q -o out").run().exits(0);
+    let dir = dir
+        .file("out/why.csv", USER_DATA)
+        .file("out/story.png", USER_DATA);
 
-    folder.edgelag("run small.toml -q -o out").run().exits(0);
-    assert_refused(&folder, "why out", "out/why.csv already exists");
-    folder
-        .edgelag("run small.toml -o out --png")
+    dir.edgelag("run small.toml -q -o out").run().exits(0);
+    assert_rejected(&dir, "why out", "out/why.csv already exists");
+    dir.edgelag("run small.toml -o out --png")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -430,7 +437,7 @@ error: out/story.png already exists
 }
 
 #[test]
-fn a_results_folder_keeps_the_inputs_of_the_command() {
+fn never_overwrites_input_in_results_dir() {
     for (command, name) in [
         ("run", "summary.csv"),
         ("run", "run.json"),
@@ -438,12 +445,12 @@ fn a_results_folder_keeps_the_inputs_of_the_command() {
         ("run", ".summary.csv.tmp"),
         ("why", "why.csv"),
     ] {
-        let folder = inputs();
-        fs::create_dir(folder.at("out")).unwrap();
-        fs::copy(folder.at("rtt.csv"), folder.at("out").join(name)).unwrap();
+        let dir = input_dir();
+        fs::create_dir(dir.join("out")).unwrap();
+        fs::copy(dir.join("rtt.csv"), dir.join("out").join(name)).unwrap();
 
         let command =
             format!("{command} base.toml -o out --force --set network.rtt.matrix='out/{name}'");
-        assert_refused(&folder, &command, "is an input of this command");
+        assert_rejected(&dir, &command, "is an input of this command");
     }
 }

@@ -8,40 +8,40 @@ use std::thread;
 use std::time::Duration;
 
 use super::assert_complete;
-use crate::edgelag::{Edgelag, Folder, Ran, signal, until};
+use crate::edgelag::{CommandOutput, Edgelag, TestDir, signal, wait_until};
 
 /// It takes many minutes.
 const LONG_RUN: &str = "run small.toml -o out --threads 1 --trials 20000 --duration 200s";
 
-fn long_run(folder: &Folder) -> Edgelag {
-    folder.edgelag(LONG_RUN).cpu_limit(60)
+fn long_run(dir: &TestDir) -> Edgelag {
+    dir.edgelag(LONG_RUN).cpu_limit(60)
 }
 
-fn journal_bytes(folder: &Folder) -> u64 {
-    fs::metadata(folder.at("out/trials.edgelag")).map_or(0, |journal| journal.len())
+fn journal_bytes(dir: &TestDir) -> u64 {
+    fs::metadata(dir.join("out/trials.edgelag")).map_or(0, |journal| journal.len())
 }
 
 /// Waits until the run has saved another trial.
-fn until_next_trial(folder: &Folder) {
-    until("the journal", || journal_bytes(folder) > 0);
-    let before = journal_bytes(folder);
-    until("a trial", || journal_bytes(folder) > before);
+fn wait_for_next_trial(dir: &TestDir) {
+    wait_until("the journal", || journal_bytes(dir) > 0);
+    let before = journal_bytes(dir);
+    wait_until("a trial", || journal_bytes(dir) > before);
 }
 
 #[track_caller]
-fn assert_kept_trials(ran: &Ran, folder: &Folder) {
-    let message = ran.stderr();
+fn assert_trials_saved(output: &CommandOutput, dir: &TestDir) {
+    let message = output.stderr();
     assert!(message.contains("of 20000 trials saved"), "{message}");
-    assert_eq!(folder.names("out"), ["trials.edgelag"]);
+    assert_eq!(dir.file_names("out"), ["trials.edgelag"]);
 }
 
 /// The run is suspended meanwhile, so both signals arrive before it can react to the first.
 #[test]
-fn two_signals_are_one_request() {
+fn simultaneous_signals_count_as_one() {
     for signals in [["-INT", "-TERM"], ["-HUP", "-TERM"], ["-HUP", "-INT"]] {
-        let folder = Folder::with_small();
-        let run = long_run(&folder).start();
-        until_next_trial(&folder);
+        let dir = TestDir::with_small();
+        let run = long_run(&dir).spawn();
+        wait_for_next_trial(&dir);
 
         signal(run.id(), "-STOP");
         for name in signals {
@@ -49,96 +49,100 @@ fn two_signals_are_one_request() {
         }
         signal(run.id(), "-CONT");
 
-        let ran = Ran::new(run);
-        assert!([129, 130, 143].contains(&ran.code()), "{}", ran.code());
-        assert_kept_trials(&ran, &folder);
+        let output = CommandOutput::new(run);
+        assert!(
+            [129, 130, 143].contains(&output.code()),
+            "{}",
+            output.code()
+        );
+        assert_trials_saved(&output, &dir);
     }
 }
 
 #[test]
-fn a_hangup_keeps_the_trials() {
-    let folder = Folder::with_small();
-    let run = long_run(&folder).start();
-    until_next_trial(&folder);
+fn sighup_saves_trials() {
+    let dir = TestDir::with_small();
+    let run = long_run(&dir).spawn();
+    wait_for_next_trial(&dir);
 
     signal(run.id(), "-HUP");
-    assert_kept_trials(&Ran::new(run).exits(129), &folder);
+    assert_trials_saved(&CommandOutput::new(run).exits(129), &dir);
 }
 
 #[test]
-fn a_run_under_nohup_ignores_a_hangup() {
-    let folder = Folder::with_small();
+fn ignores_sighup_under_nohup() {
+    let dir = TestDir::with_small();
     let run = Command::new("nohup")
         .arg(env!("CARGO_BIN_EXE_edgelag"))
         .args(LONG_RUN.split(' '))
-        .current_dir(folder.at(""))
+        .current_dir(dir.join(""))
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    until_next_trial(&folder);
+    wait_for_next_trial(&dir);
 
     signal(run.id(), "-HUP");
     for _ in 0..3 {
-        until_next_trial(&folder);
+        wait_for_next_trial(&dir);
     }
     signal(run.id(), "-TERM");
-    Ran::new(run).exits(143);
+    CommandOutput::new(run).exits(143);
 }
 
 /// SIGTERM to Python alone. `sleep` stands for it.
 #[test]
-fn a_run_ends_with_the_parent_that_asks_for_it() {
+fn run_exits_when_watched_parent_dies() {
     for stays_zombie in [false, true] {
-        let folder = Folder::with_small();
+        let dir = TestDir::with_small();
         let mut parent = Command::new("sleep").arg("600").spawn().unwrap();
-        let run = long_run(&folder)
+        let run = long_run(&dir)
             .env("EDGELAG_PARENT_PID", &parent.id().to_string())
-            .start();
-        until_next_trial(&folder);
+            .spawn();
+        wait_for_next_trial(&dir);
 
         parent.kill().unwrap();
         if !stays_zombie {
             parent.wait().unwrap();
         }
-        let ran = Ran::new(run);
+        let output = CommandOutput::new(run);
         parent.wait().unwrap();
-        assert_kept_trials(&ran.exits(143), &folder);
+        assert_trials_saved(&output.exits(143), &dir);
     }
 }
 
 /// Starts a run, and waits until it prints its summary. That is longer than a pipe holds, so the
 /// run cannot end before somebody reads it.
-fn blocked_while_printing(folder: &Folder) -> Child {
-    let mut run = folder
+fn spawn_blocked_on_stdout(dir: &TestDir) -> Child {
+    let mut run = dir
         .edgelag("run small.toml -o out --format json --vary seed=1,2,3,4")
-        .start();
-    let output = run.stdout.as_mut().unwrap();
-    output.read_exact(&mut [0]).unwrap();
+        .spawn();
+    let stdout = run.stdout.as_mut().unwrap();
+    stdout.read_exact(&mut [0]).unwrap();
     run
 }
 
 /// Such a signal gave the exit code 0.
 #[test]
-fn a_signal_after_the_results_is_noticed() {
-    let folder = Folder::with_small();
-    let run = blocked_while_printing(&folder);
+fn late_signal_sets_exit_code() {
+    let dir = TestDir::with_small();
+    let run = spawn_blocked_on_stdout(&dir);
 
     signal(run.id(), "-TERM");
-    let message = Ran::new(run).exits(143).stderr();
+    let message = CommandOutput::new(run).exits(143).stderr();
     assert!(message.contains("16 of 16 trials saved"), "{message}");
 
-    fs::remove_file(folder.at("out/trials.edgelag")).unwrap();
-    assert_complete(&folder, "out");
+    fs::remove_file(dir.join("out/trials.edgelag")).unwrap();
+    assert_complete(&dir, "out");
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_later_ctrl_c_ends_a_command_that_cannot_stop() {
-    let folder = Folder::with_small();
-    let mut run = blocked_while_printing(&folder);
+fn repeated_ctrl_c_kills_blocked_command() {
+    let dir = TestDir::with_small();
+    let mut run = spawn_blocked_on_stdout(&dir);
 
-    until("the end", || {
+    wait_until("the end", || {
         signal(run.id(), "-INT");
         thread::sleep(Duration::from_millis(250));
         run.try_wait().unwrap().is_some()
@@ -148,65 +152,65 @@ fn a_later_ctrl_c_ends_a_command_that_cannot_stop() {
 
 /// Of all single files, only a history takes long enough to be hit.
 #[test]
-fn a_signal_stops_an_export_and_leaves_no_half_written_file() {
-    let folder = Folder::with_small();
+fn interrupted_export_leaves_no_partial_file() {
+    let dir = TestDir::with_small();
     let export = |out: &str| {
-        let export = folder.edgelag(&format!("history export small.toml -o {out}"));
+        let export = dir.edgelag(&format!("history export small.toml -o {out}"));
         export.set("duration=2000s")
     };
     export("whole.csv").run().exits(0);
-    let whole = folder.bytes("whole.csv");
-    let size = |name: &str| fs::metadata(folder.at(name)).map_or(0, |file| file.len());
+    let whole = dir.bytes("whole.csv");
+    let size = |name: &str| fs::metadata(dir.join(name)).map_or(0, |file| file.len());
 
-    let child = export("hit.csv").start();
-    until("a third file with content", || {
-        let names = folder.names("");
+    let child = export("hit.csv").spawn();
+    wait_until("a third file with content", || {
+        let names = dir.file_names("");
         names.iter().filter(|name| size(name) > 0).count() > 2
     });
     signal(child.id(), "-TERM");
     // The temporary file is hidden, so its name is the first.
-    let first = folder.names("").remove(0);
+    let first = dir.file_names("").remove(0);
     let was_early = (1..whole.len() as u64 / 2).contains(&size(&first)) && first.starts_with('.');
-    let code = Ran::new(child).code();
+    let code = CommandOutput::new(child).code();
 
     // On a busy machine, the signal can come after the last line, or after the end.
-    if !was_early && folder.at("hit.csv").exists() {
+    if !was_early && dir.join("hit.csv").exists() {
         assert!(code == 143 || code == 0, "{code}");
-        assert_eq!(folder.names(""), ["hit.csv", "small.toml", "whole.csv"]);
-        assert!(folder.bytes("hit.csv") == whole);
+        assert_eq!(dir.file_names(""), ["hit.csv", "small.toml", "whole.csv"]);
+        assert!(dir.bytes("hit.csv") == whole);
     } else {
         assert_eq!(code, 143);
-        assert_eq!(folder.names(""), ["small.toml", "whole.csv"]);
+        assert_eq!(dir.file_names(""), ["small.toml", "whole.csv"]);
     }
 }
 
 /// The ranking would take many seconds.
 #[test]
 #[ignore = "slow"]
-fn an_interrupted_explanation_leaves_nothing() {
+fn interrupted_why_leaves_no_files() {
     for (name, code) in [("-HUP", 129), ("-INT", 130), ("-TERM", 143)] {
-        let folder = Folder::with_small();
-        let why = folder
+        let dir = TestDir::with_small();
+        let why = dir
             .edgelag("why small.toml -o out --trials 20000 --set duration=2000s")
-            .start();
-        until("the lock", || folder.at("out/.edgelag.lock").exists());
+            .spawn();
+        wait_until("the lock", || dir.join("out/.edgelag.lock").exists());
 
         signal(why.id(), name);
-        Ran::new(why).exits(code);
-        assert_eq!(folder.names(""), ["small.toml"]);
+        CommandOutput::new(why).exits(code);
+        assert_eq!(dir.file_names(""), ["small.toml"]);
     }
 }
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_signal_ends_a_server_whose_log_has_no_reader() {
-    let folder = Folder::with_small();
-    folder.make_pipe("pipe");
+fn signal_stops_server_blocked_on_log_fifo() {
+    let dir = TestDir::with_small();
+    dir.make_pipe("pipe");
 
-    let mut server = folder
+    let mut server = dir
         .edgelag("serve small.toml --address 127.0.0.1:0 --log pipe")
-        .start();
-    until("the port, which is opened before the log", || {
+        .spawn();
+    wait_until("the port, which is opened before the log", || {
         let descriptors = fs::read_dir(format!("/proc/{}/fd", server.id())).unwrap();
         descriptors
             .flatten()
@@ -215,6 +219,6 @@ fn a_signal_ends_a_server_whose_log_has_no_reader() {
     });
 
     signal(server.id(), "-TERM");
-    until("the end", || server.try_wait().unwrap().is_some());
-    Ran::new(server).exits(143);
+    wait_until("the end", || server.try_wait().unwrap().is_some());
+    CommandOutput::new(server).exits(143);
 }

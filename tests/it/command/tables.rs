@@ -7,15 +7,15 @@ use edgelag_test_support::incidents::{TWO_SITES, site_down};
 use edgelag_test_support::repository::has_extension;
 use edgelag_test_support::scenario_text::{three_cities, with_clients_at};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 #[test]
-fn files_name_the_phase_and_the_failed_kind() {
+fn csvs_identify_phase_and_failed_op_kind() {
     let faults = site_down("one", "a", 20, 20) + &site_down("two", "b", 50, 10);
-    let folder = Folder::empty().file("s.toml", format!("{TWO_SITES}{faults}"));
-    folder.edgelag("run s.toml -o out").run().exits(0);
+    let dir = TestDir::empty().file("s.toml", format!("{TWO_SITES}{faults}"));
+    dir.edgelag("run s.toml -o out").run().exits(0);
 
-    let summary = folder.text("out/summary.csv");
+    let summary = dir.text("out/summary.csv");
     let phases: Vec<&str> = summary
         .lines()
         .filter(|line| line.contains(",kv,*,read,error_rate,rate,"))
@@ -26,7 +26,7 @@ fn files_name_the_phase_and_the_failed_kind() {
         ["before", "during", "after", "during:one", "during:two"]
     );
 
-    let timeline = folder.text("out/timeline.csv");
+    let timeline = dir.text("out/timeline.csv");
     assert!(timeline.contains(",read.error_rate,0.5,1,"), "{timeline}");
     assert!(!timeline.contains("write.error_rate"), "nothing is written");
 }
@@ -54,15 +54,14 @@ impl Tables {
             .replace("48h", "1000s")
             .replace(r#"["FRA", "SIN", "SJC"]"#, r#"["FRA", "SIN"]"#);
 
-        let folder = Folder::empty().file("case.toml", text);
-        folder
-            .edgelag("run case.toml --quiet --out out")
+        let dir = TestDir::empty().file("case.toml", text);
+        dir.edgelag("run case.toml --quiet --out out")
             .run()
             .exits(0);
         Tables {
-            summary: folder.text("out/summary.csv"),
-            timeline: folder.text("out/timeline.csv"),
-            latency: folder.text("out/latency.csv"),
+            summary: dir.text("out/summary.csv"),
+            timeline: dir.text("out/timeline.csv"),
+            latency: dir.text("out/latency.csv"),
         }
     }
 }
@@ -71,41 +70,41 @@ impl Tables {
 /// night, and equal weights with twice the rate for two locations. A flash crowd with factor 1 has
 /// its own phases, but the same timeline.
 #[test]
-fn settings_without_effect_on_rates_do_not_change_results() {
-    let plain = Tables::new("3/s", "");
+fn rate_neutral_settings_do_not_change_results() {
+    let baseline = Tables::new("3/s", "");
     let equal_hours = "day.hourly.weights = [2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2]";
     for (rate, setting) in [
         ("3/s", "day.sine = { peak = '20h', night = 1 }"),
         ("3/s", equal_hours),
     ] {
-        assert!(Tables::new(rate, setting) == plain, "{setting}");
+        assert!(Tables::new(rate, setting) == baseline, "{setting}");
     }
-    assert!(Tables::with_clients_at("{ FRA = 5, SIN = 5 }", "6/s", "") == plain);
+    assert!(Tables::with_clients_at("{ FRA = 5, SIN = 5 }", "6/s", "") == baseline);
 
     let no_crowd = "flash.none = { key = 1, start = '5s', for = '90s', factor = 1 }";
     let timeline = Tables::new("3/s", no_crowd).timeline;
-    assert!(timeline == plain.timeline);
+    assert!(timeline == baseline.timeline);
 
     let crowd = "flash.some = { key = 1, start = '5s', for = '90s', factor = 2 }";
-    assert!(Tables::new("3/s", crowd) != plain);
+    assert!(Tables::new("3/s", crowd) != baseline);
 }
 
 /// What the manifest says about the case of the small scenario.
 fn case_in_manifest(options: &str) -> Value {
-    let folder = Folder::with_small();
+    let dir = TestDir::with_small();
     let command = format!("run small.toml --quiet --out out {options}");
-    folder.edgelag(&command).run().exits(0);
-    folder.json("out/run.json")["cases"][0].clone()
+    dir.edgelag(&command).run().exits(0);
+    dir.json("out/run.json")["cases"][0].clone()
 }
 
 /// The manifest states the execution of each case.
 #[test]
-fn the_manifest_names_the_execution() {
-    let usual = case_in_manifest("");
-    assert_eq!(usual["execution"], "direct");
+fn manifest_records_execution_mode() {
+    let default_case = case_in_manifest("");
+    assert_eq!(default_case["execution"], "direct");
 
-    let general = case_in_manifest("--execution general");
-    assert_eq!(general["execution"], "general");
+    let sequential_case = case_in_manifest("--execution general");
+    assert_eq!(sequential_case["execution"], "general");
 }
 
 /// Eight locations. The most popular key is written about 200 times a second, and every write is
@@ -113,7 +112,7 @@ fn the_manifest_names_the_execution() {
 /// checking all of these writes at every fill and replica would take minutes.
 #[test]
 #[ignore = "slow"]
-fn sampling_all_writes_takes_seconds() {
+fn tracking_all_writes_takes_seconds() {
     let text = indoc! {r#"
         seed = 7
         trials = 1
@@ -135,16 +134,16 @@ fn sampling_all_writes_takes_seconds() {
         mix = { read = 0.5, write = 0.5 }
     "#};
 
-    let folder = Folder::empty().file("s.toml", text);
+    let dir = TestDir::empty().file("s.toml", text);
     for execution in ["general", "direct"] {
-        let run = folder.edgelag(&format!(
+        let run = dir.edgelag(&format!(
             "run s.toml -o {execution} --execution {execution}"
         ));
         run.cpu_limit(60).run().exits(0);
     }
 
-    for (name, bytes) in folder.results("general") {
-        let is_same = bytes == folder.bytes(&format!("direct/{name}"));
+    for (name, bytes) in dir.results("general") {
+        let is_same = bytes == dir.bytes(&format!("direct/{name}"));
         assert!(is_same || !has_extension(&name, "csv"), "{name} differs");
     }
 }

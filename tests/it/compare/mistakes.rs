@@ -6,26 +6,26 @@ use snapbox::{IntoData, str};
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use super::with;
-use crate::edgelag::{Folder, interrupted, until};
+use super::small_with;
+use crate::edgelag::{TestDir, run_and_interrupt, wait_until};
 
 /// The output of `edgelag ARGS` for the small scenario with invalid variants, as `s.toml`. Its last
 /// line is the 18th.
 #[track_caller]
-fn says(args: &str, variants: &str, expected: impl IntoData) {
-    let folder = Folder::with_small().file("s.toml", with(variants));
-    let ran = folder.edgelag(args).run().exits(2).prints_nothing();
-    ran.stderr_eq(expected);
+fn assert_error(args: &str, variants: &str, expected: impl IntoData) {
+    let dir = TestDir::with_small().file("s.toml", small_with(variants));
+    let output = dir.edgelag(args).run().exits(2).no_stdout();
+    output.stderr_eq(expected);
     assert_eq!(
-        folder.names("."),
+        dir.file_names("."),
         ["s.toml", "small.toml"],
         "nothing is left behind"
     );
 }
 
 #[test]
-fn one_variant() {
-    says(
+fn rejects_single_variant() {
+    assert_error(
         "run s.toml",
         "[variant.fast]\n\"namespace.kv.cache.edge.ttl\" = \"1s\"\n",
         str![[r#"
@@ -42,8 +42,8 @@ error: `fast` is the only variant; a comparison needs at least two
 }
 
 #[test]
-fn an_unknown_key_in_a_variant() {
-    says(
+fn rejects_unknown_key_in_variant() {
+    assert_error(
         "run s.toml",
         indoc! {r#"
             [variant.a]
@@ -62,7 +62,7 @@ error: unknown key `tll`
 
 "#]],
     );
-    says(
+    assert_error(
         "run s.toml",
         indoc! {r#"
             [variant.a]
@@ -84,8 +84,8 @@ error: the scenario has no key `about`
 }
 
 #[test]
-fn invalid_values_in_one_variant() {
-    says(
+fn rejects_invalid_value_in_variant() {
+    assert_error(
         "check s.toml",
         indoc! {r#"
             [variant.a]
@@ -103,7 +103,7 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
 
 "#]],
     );
-    says(
+    assert_error(
         "check s.toml",
         "[variant.a]\n[variant.b]\n\"duration.x\" = 3\n",
         str![[r#"
@@ -121,8 +121,8 @@ error: expected a time with a unit, such as "250ms", "60s" or "1h30m", found a t
 
 /// All errors at once.
 #[test]
-fn invalid_variants() {
-    says(
+fn reports_all_variant_errors_at_once() {
+    assert_error(
         "run s.toml",
         indoc! {r#"
             [variant.a]
@@ -166,19 +166,19 @@ error: the variant `d` must be a table
 }
 
 #[test]
-fn no_namespace_in_common() {
+fn rejects_disjoint_namespaces() {
     let other = SMALL
         .replace("namespace.kv", "namespace.log")
         .replace("\"kv\"", "\"log\"");
-    let folder = Folder::with_small().file("log.toml", other);
-    let ran = folder
+    let dir = TestDir::with_small().file("log.toml", other);
+    let output = dir
         .edgelag("run small.toml log.toml")
         .run()
         .exits(2)
-        .prints_nothing();
+        .no_stdout();
 
     assert_text(
-        ran.stderr(),
+        output.stderr(),
         str![[r#"
 error: `small` and `log` have no namespace name in common
  --> log.toml:9:2
@@ -195,8 +195,8 @@ error: `small` and `log` have no namespace name in common
 }
 
 #[test]
-fn invalid_arguments_of_compare() {
-    let folder = Folder::with_small();
+fn rejects_invalid_comparison_arguments() {
+    let dir = TestDir::with_small();
 
     let mut messages = Transcript::default();
     for (args, code) in [
@@ -207,11 +207,10 @@ fn invalid_arguments_of_compare() {
         ("run small.toml small.toml -o small.toml/out", 4),
         ("run small.toml small.toml --execution aggregate", 2),
     ] {
-        folder
-            .edgelag(args)
+        dir.edgelag(args)
             .run()
             .exits(code)
-            .prints_nothing()
+            .no_stdout()
             .add_stderr_to(&mut messages, args);
     }
 
@@ -220,20 +219,23 @@ fn invalid_arguments_of_compare() {
 
 /// Variants run alternately, so each has trials to pair.
 #[test]
-fn an_interrupted_comparison_pairs_completed_trials() {
-    let folder = Folder::empty().file("s.toml", with("[variant.a]\n[variant.b]\n[variant.c]\n"));
+fn interrupted_comparison_pairs_completed_trials() {
+    let dir = TestDir::empty().file(
+        "s.toml",
+        small_with("[variant.a]\n[variant.b]\n[variant.c]\n"),
+    );
     // This would take a minute.
     let compare =
-        || folder.edgelag("run s.toml -o out --threads 2 --trials 1000 --set duration=1000s");
+        || dir.edgelag("run s.toml -o out --threads 2 --trials 1000 --set duration=1000s");
 
     // The first interruption may come before each variant has a trial.
-    until("a trial of each variant", || {
-        interrupted(compare, "-INT", "rerun the command to resume").exits(130);
-        let is_partial = folder.edgelag("report out").run().code() == 5;
-        is_partial && folder.json("out/run.json")["cases"].get(2).is_some()
+    wait_until("a trial of each variant", || {
+        run_and_interrupt(compare, "-INT", "rerun the command to resume").exits(130);
+        let is_partial = dir.edgelag("report out").run().code() == 5;
+        is_partial && dir.json("out/run.json")["cases"].get(2).is_some()
     });
 
-    let manifest = folder.json("out/run.json");
+    let manifest = dir.json("out/run.json");
     let trials: Vec<u64> = manifest["cases"]
         .as_array()
         .unwrap()
@@ -241,6 +243,9 @@ fn an_interrupted_comparison_pairs_completed_trials() {
         .map(|case| case["trials"].as_u64().unwrap())
         .collect();
     assert_eq!(trials.len(), 3, "{trials:?}");
-    assert!(trials.iter().all(|it| (1..1000).contains(it)), "{trials:?}");
-    assert!(folder.text("out/comparison.csv").contains(",stale_rate,"));
+    assert!(
+        trials.iter().all(|count| (1..1000).contains(count)),
+        "{trials:?}"
+    );
+    assert!(dir.text("out/comparison.csv").contains(",stale_rate,"));
 }

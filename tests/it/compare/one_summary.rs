@@ -3,10 +3,12 @@
 use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
 
-use edgelag_test_support::generator::part::{Part, all, fields, maybe, number, one_of, set};
-use edgelag_test_support::generator::{Context, Feature, Sample, Scenarios, policy};
+use edgelag_test_support::generator::part::{
+    SettingsStrategy, all, fields, maybe, number, one_of, set,
+};
+use edgelag_test_support::generator::{Context, Feature, GeneratedScenario, Scenarios, policy};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 use crate::summaries::{self, stored_summary};
 
 /// Two to four random systems for the same small workload, some with faults, caches or prices.
@@ -20,13 +22,13 @@ fn comparisons() -> Scenarios {
         .without("warmup")
         .replace("duration", "4s")
         .with_in_context(|context| {
-            let cut = all([
+            let partition = all([
                 set("what.partition.at", context.replica()),
                 fields("start = '1s', for = '2s'"),
             ]);
             let system = system(context);
             all([
-                maybe(33, set("fault.cut", cut)),
+                maybe(33, set("fault.cut", partition)),
                 set("variant.'system 0'", system.clone()),
                 set("variant.'system 1'", system.clone()),
                 maybe(67, set("variant.'system 2'", system.clone())),
@@ -35,16 +37,19 @@ fn comparisons() -> Scenarios {
         })
 }
 
-fn system(context: &Context) -> Part {
+fn system(context: &Context) -> SettingsStrategy {
     let quorum = all([
         set("quorum.r", number(1..=3)),
         set("quorum.w", number(1..=3)),
     ]);
-    let backups = set("primary-backup.primary", context.replica());
+    let primary_backup = set("primary-backup.primary", context.replica());
     let price = one_of([set("reads.each_million", 1), set("list", "rds-postgresql")]);
 
     let namespace = all([
-        set("replication", one_of([backups, quorum.clone(), quorum])),
+        set(
+            "replication",
+            one_of([primary_backup, quorum.clone(), quorum]),
+        ),
         maybe(67, set("cache.edge.ttl", one_of(["1s", "1min"]))),
         maybe(67, set("price", price)),
     ]);
@@ -53,22 +58,22 @@ fn system(context: &Context) -> Part {
 
 /// The summary of a comparison in all forms. Returns whether anything differs.
 #[track_caller]
-fn assert_one_summary(sample: &Sample) -> bool {
-    let folder = Folder::empty().file("case.toml", sample.text());
+fn assert_summaries_match(sample: &GeneratedScenario) -> bool {
+    let dir = TestDir::empty().file("case.toml", sample.text());
     let compare = |format: &str| {
         let command = format!("run case.toml -o out --format {format}");
-        folder.edgelag(&command).run().exits(0)
+        dir.edgelag(&command).run().exits(0)
     };
 
     let terminal = compare("human");
-    summaries::assert_one_summary(&folder, &terminal);
+    summaries::assert_summaries_match(&dir, &terminal);
     let terminal = terminal.stdout();
     assert!(
         terminal.lines().all(|line| line.width() <= 100),
         "{terminal}"
     );
 
-    let verdict = stored_summary(&folder).lines;
+    let verdict = stored_summary(&dir).lines;
     let json = compare("json").json();
     assert_eq!(json["summary"], Value::from(verdict.clone()));
 
@@ -82,23 +87,23 @@ fn assert_one_summary(sample: &Sample) -> bool {
 }
 
 /// Returns the number of comparisons with a difference.
-fn assert_one_summary_of(cases: usize) -> usize {
+fn check_random_comparisons(cases: usize) -> usize {
     let mut with_difference = 0;
     comparisons().check(cases, |sample| {
-        with_difference += usize::from(assert_one_summary(sample));
+        with_difference += usize::from(assert_summaries_match(sample));
     });
     with_difference
 }
 
 #[test]
 #[ignore = "slow"]
-fn all_forms_give_one_summary() {
-    assert!(assert_one_summary_of(8) > 0);
+fn summary_matches_across_formats() {
+    assert!(check_random_comparisons(8) > 0);
 }
 
 #[test]
 #[ignore = "slow"]
-fn before_release_all_forms_give_one_summary_of_100_comparisons() {
-    let with_difference = assert_one_summary_of(100);
+fn before_release_summary_matches_across_formats_in_100_comparisons() {
+    let with_difference = check_random_comparisons(100);
     assert!(with_difference > 33, "{with_difference} have a difference");
 }

@@ -5,7 +5,7 @@ use snapbox::str;
 
 use edgelag_test_support::fixtures::workloads::WORKLOAD;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// A system of one's own.
 const STORE: &str = indoc! {r#"
@@ -15,77 +15,70 @@ const STORE: &str = indoc! {r#"
 "#};
 
 /// A folder with the workload `app.toml` and the system `small.toml`.
-fn workload_and_store() -> Folder {
-    Folder::empty()
+fn workload_and_store() -> TestDir {
+    TestDir::empty()
         .file("app.toml", WORKLOAD)
         .file("small.toml", STORE)
 }
 
 /// The option, the key in the scenario, and a system of one's own give the same results.
 #[test]
-fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
+fn on_option_matches_system_sweep() {
     let listed = format!("{WORKLOAD}[sweep]\nsystem = [\"etcd\", \"mine.toml\"]\n");
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("app.toml", WORKLOAD)
         .file("listed.toml", listed)
         .file("mine.toml", STORE);
-    folder
-        .edgelag("run app.toml --on etcd,mine.toml -o a")
+    dir.edgelag("run app.toml --on etcd,mine.toml -o a")
         .run()
         .exits(0)
-        .says_nothing();
-    folder
-        .edgelag("run listed.toml -o b")
+        .no_stderr();
+    dir.edgelag("run listed.toml -o b")
         .run()
         .exits(0)
-        .says_nothing();
+        .no_stderr();
 
-    let mut by_option = folder.table("a/summary.csv");
-    let mut by_key = folder.table("b/summary.csv");
+    let mut by_option = dir.table("a/summary.csv");
+    let mut by_key = dir.table("b/summary.csv");
     for row in by_option.iter_mut().chain(&mut by_key) {
         row.remove("scenario");
     }
     assert_eq!(by_option, by_key);
 
-    let manifest = folder.json("a/run.json");
+    let manifest = dir.json("a/run.json");
     let command = manifest["command"].as_str().unwrap();
     assert!(command.contains(" --on etcd,mine.toml "), "{command}");
-    folder.edgelag("why a --quiet").run().exits(0);
+    dir.edgelag("why a --quiet").run().exits(0);
 }
 
 #[test]
-fn results_of_systems_do_not_replace_those_of_the_scenario() {
-    let folder = Folder::empty()
+fn system_comparison_keeps_scenario_results() {
+    let dir = TestDir::empty()
         .file(
             "small.toml",
             WORKLOAD.replace("keys.count = 5", "keys = 5\nsystem = 'dynamo-quorum'"),
         )
         .file("other.toml", STORE);
-    folder.edgelag("run small.toml -q").run().exits(0);
-    let before = folder.text("results/small/summary.csv");
-    folder
-        .edgelag("run small.toml --on other.toml,etcd -q")
+    dir.edgelag("run small.toml -q").run().exits(0);
+    let before = dir.text("results/small/summary.csv");
+    dir.edgelag("run small.toml --on other.toml,etcd -q")
         .run()
         .exits(0);
-    assert_eq!(folder.text("results/small/summary.csv"), before);
-    assert_eq!(folder.names("results"), ["small", "small-on-systems"]);
+    assert_eq!(dir.text("results/small/summary.csv"), before);
+    assert_eq!(dir.file_names("results"), ["small", "small-on-systems"]);
 }
 
 /// `check --on` shows what `run --on` would complain about.
 #[test]
-fn check_refuses_the_systems_that_run_refuses() {
-    let folder = workload_and_store().file(
+fn check_and_run_report_same_system_errors() {
+    let dir = workload_and_store().file(
         "app.toml",
         format!("{WORKLOAD}[fault.cut]\nwhat.partition.at = \"SIN\"\nfor = \"0s\"\n"),
     );
     for systems in ["etcd", "etcd,small", "etcd,small.toml"] {
         let on = format!("app.toml --on {systems}");
-        let check = folder
-            .edgelag(&format!("check {on}"))
-            .run()
-            .exits(2)
-            .stderr();
-        let run = folder.edgelag(&format!("run {on}")).run().exits(2).stderr();
+        let check = dir.edgelag(&format!("check {on}")).run().exits(2).stderr();
+        let run = dir.edgelag(&format!("run {on}")).run().exits(2).stderr();
         assert_eq!(check, run);
         assert!(check.starts_with("error: "), "{check}");
     }
@@ -94,10 +87,10 @@ fn check_refuses_the_systems_that_run_refuses() {
 /// `check --on` has the notes of `run --on`, and shows the merged scenario of each system.
 #[test]
 fn check_accepts_systems() {
-    let folder = workload_and_store();
+    let dir = workload_and_store();
     let on = "app.toml --on etcd,small.toml --set duration=3s";
-    let check = folder.edgelag(&format!("check {on}")).run().exits(0);
-    let compare = folder.edgelag(&format!("run {on}")).run().exits(0);
+    let check = dir.edgelag(&format!("check {on}")).run().exits(0);
+    let compare = dir.edgelag(&format!("run {on}")).run().exits(0);
     assert_eq!(check.stderr(), compare.stderr());
     assert!(
         check.stdout().contains(" · 2 cases · "),
@@ -110,7 +103,7 @@ fn check_accepts_systems() {
         compare.stdout()
     );
 
-    let resolved = folder
+    let resolved = dir
         .edgelag(&format!("check {on} --resolved"))
         .run()
         .exits(0)
@@ -124,13 +117,13 @@ fn check_accepts_systems() {
 }
 
 /// The cases that `check` lists for these systems.
-fn case_names(folder: &Folder, systems: &str) -> Vec<String> {
-    let checked = folder
+fn case_names(dir: &TestDir, systems: &str) -> Vec<String> {
+    let stdout = dir
         .edgelag(&format!("check app.toml --on {systems}"))
         .run()
         .exits(0)
         .stdout();
-    checked
+    stdout
         .lines()
         .filter_map(|line| Some(line.strip_prefix("  ")?.to_owned()))
         .collect()
@@ -138,21 +131,20 @@ fn case_names(folder: &Folder, systems: &str) -> Vec<String> {
 
 /// Files of the same name are called by their paths.
 #[test]
-fn systems_of_the_same_name_have_different_names() {
-    let folder = workload_and_store().file("etcd.toml", STORE);
-    std::fs::create_dir(folder.at("old")).unwrap();
-    let folder = folder.file("old/small.toml", STORE);
+fn disambiguates_system_names_by_path() {
+    let dir = workload_and_store().file("etcd.toml", STORE);
+    std::fs::create_dir(dir.join("old")).unwrap();
+    let dir = dir.file("old/small.toml", STORE);
     assert_eq!(
-        case_names(&folder, "old/small.toml,small.toml"),
+        case_names(&dir, "old/small.toml,small.toml"),
         ["old/small", "small"]
     );
     assert_eq!(
-        case_names(&folder, "etcd,./small.toml,old/../etcd.toml"),
+        case_names(&dir, "etcd,./small.toml,old/../etcd.toml"),
         ["etcd", "small", "…/etcd"]
     );
 
-    folder
-        .edgelag("check app.toml --on small.toml,./small.toml")
+    dir.edgelag("check app.toml --on small.toml,./small.toml")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -167,9 +159,9 @@ error: `small` is listed twice
 
 /// The results contain the files of the workload, so `why` needs no others.
 #[test]
-fn results_contain_the_files_of_the_workload() {
+fn results_embed_workload_files() {
     let text = format!("{WORKLOAD}[network]\nrtt.matrix = \"rtt.csv\"\n");
-    let folder = workload_and_store()
+    let dir = workload_and_store()
         .file("app.toml", text)
         .file("other.toml", STORE)
         .file(
@@ -182,18 +174,17 @@ fn results_contain_the_files_of_the_workload() {
             "},
         );
 
-    folder
-        .edgelag("run app.toml --on small.toml,other.toml -o out")
+    dir.edgelag("run app.toml --on small.toml,other.toml -o out")
         .run()
         .exits(0);
-    std::fs::remove_file(folder.at("rtt.csv")).unwrap();
-    folder.edgelag("why out --quiet").run().exits(0);
+    std::fs::remove_file(dir.join("rtt.csv")).unwrap();
+    dir.edgelag("why out --quiet").run().exits(0);
 }
 
 #[test]
-fn unlike_scenarios_are_not_compared_unawares() {
-    let folder = Folder::empty().with_cards();
-    folder
+fn comparing_different_workloads_requires_opt_in() {
+    let dir = TestDir::empty().with_cards();
+    dir
         .edgelag("run cards/workers-kv.toml cards/dynamodb-mrec.toml cards/etcd.toml")
         .run()
         .exits(2)
@@ -216,9 +207,9 @@ error: `dynamodb-mrec` and `workers-kv` have different workloads
 
 /// The comment on the line that begins with `start`.
 #[track_caller]
-fn source_of<'a>(start: &str, text: &'a str) -> &'a str {
-    let Some(line) = text.lines().find(|line| line.starts_with(start)) else {
-        panic!("{start}:\n{text}");
+fn source_comment<'a>(prefix: &str, text: &'a str) -> &'a str {
+    let Some(line) = text.lines().find(|line| line.starts_with(prefix)) else {
+        panic!("{prefix}:\n{text}");
     };
     let (_, comment) = line.rsplit_once("# ").unwrap();
     comment
@@ -226,18 +217,18 @@ fn source_of<'a>(start: &str, text: &'a str) -> &'a str {
 
 /// `check --resolved` names the file and line, or the option, behind each value.
 #[test]
-fn the_merged_scenario_names_its_sources() {
-    let folder = Folder::empty().file("app.toml", "extends = \"cards/etcd.toml\"\nseed = 9\n");
-    let ran = folder
+fn merged_scenario_shows_value_sources() {
+    let dir = TestDir::empty().file("app.toml", "extends = \"cards/etcd.toml\"\nseed = 9\n");
+    let output = dir
         .edgelag("check app.toml --resolved --set trials=3")
         .run()
         .exits(0)
-        .says_nothing();
-    let text = ran.stdout();
+        .no_stderr();
+    let text = output.stdout();
 
-    assert_eq!(source_of("seed = 9 ", &text), "app.toml, line 2");
-    assert_eq!(source_of("trials = 3 ", &text), "--set");
-    assert!(source_of("namespace.kv.replicas = ", &text).starts_with("preset:etcd, line "));
+    assert_eq!(source_comment("seed = 9 ", &text), "app.toml, line 2");
+    assert_eq!(source_comment("trials = 3 ", &text), "--set");
+    assert!(source_comment("namespace.kv.replicas = ", &text).starts_with("preset:etcd, line "));
 
     let merged: toml::Table = text.parse().unwrap();
     assert_eq!(merged["seed"].as_integer(), Some(9));

@@ -5,16 +5,16 @@ use snapbox::str;
 
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use super::{refused, small};
+use super::{check_invalid, edit_small};
 
 /// The error messages for the small scenario with a fault.
 #[track_caller]
-fn errors(fault: &str) -> String {
-    refused(small(&[]) + "\n[fault.f]\n" + fault).stderr()
+fn fault_errors(fault: &str) -> String {
+    check_invalid(edit_small(&[]) + "\n[fault.f]\n" + fault).stderr()
 }
 
 #[test]
-fn a_fault_that_does_nothing() {
+fn rejects_fault_without_effect() {
     let mut messages = Transcript::default();
     for what in [
         r#"what.site-down.at = "GRU""#,
@@ -29,7 +29,7 @@ fn a_fault_that_does_nothing() {
         r#"what.replica-down.namespaces = ["kx"]"#,
     ] {
         let fault = format!("{what}\nstart = \"5s\"\nfor = \"1s\"\n");
-        messages.add(what, errors(&fault));
+        messages.add(what, fault_errors(&fault));
     }
 
     messages.assert_eq(stored("diagnostics/faults/a_fault_that_does_nothing"));
@@ -37,7 +37,7 @@ fn a_fault_that_does_nothing() {
 
 /// Clients use another location when they notice that theirs is down, by default after 1 s.
 #[test]
-fn clients_notice_after_the_end_of_the_fault() {
+fn rejects_detection_after_fault_ends() {
     const WHAT: &str = "what.site-down = { at = \"FRA\", clients = \"next-nearest\" }\n";
 
     let mut messages = Transcript::default();
@@ -54,7 +54,7 @@ fn clients_notice_after_the_end_of_the_fault() {
             detection_time = "1h"
         "#},
     ] {
-        messages.add(when, errors(&format!("{WHAT}{when}")));
+        messages.add(when, fault_errors(&format!("{WHAT}{when}")));
     }
 
     messages.assert_eq(stored(
@@ -63,7 +63,7 @@ fn clients_notice_after_the_end_of_the_fault() {
 }
 
 #[test]
-fn replicas_that_cannot_be_down() {
+fn rejects_invalid_replica_down() {
     let mut messages = Transcript::default();
     for fault in [
         "what.replica-down.at = 'GRU'\n",
@@ -71,13 +71,13 @@ fn replicas_that_cannot_be_down() {
         "what.replica-down.disk = 'lost'\n",
         "what.replica-down = {}\n[fault.g]\nwhat.replica-down.at = 'FRA'\nfor = '1s'\n",
     ] {
-        messages.add(fault, errors(fault));
+        messages.add(fault, fault_errors(fault));
     }
     messages.assert_eq(stored("diagnostics/faults/replicas_that_cannot_be_down"));
 }
 
 #[test]
-fn a_fault_that_never_occurs() {
+fn rejects_invalid_fault_timing() {
     const WHAT: &str = "what.partition.at = \"FRA\"\n";
 
     let mut messages = Transcript::default();
@@ -92,13 +92,13 @@ fn a_fault_that_never_occurs() {
         "start = \"1s\"\nfor.exponential.mean = \"1s\"\n",
         "start = \"1s\"\nfor = \"1s\"\neach = true\n",
     ] {
-        messages.add(when, errors(&format!("{WHAT}{when}")));
+        messages.add(when, fault_errors(&format!("{WHAT}{when}")));
     }
 
     messages.assert_eq(stored("diagnostics/faults/a_fault_that_never_occurs"));
 
     assert_text(
-        errors(indoc! {r#"
+        fault_errors(indoc! {r#"
             what.link-lossy = { from = "FRA", share = 0.1 }
             start = "1s"
             for = "1s"
@@ -117,7 +117,7 @@ error: `detection_time` has no effect: nothing switches to another location afte
     );
 
     assert_text(
-        errors(indoc! {r#"
+        fault_errors(indoc! {r#"
             what.site-down.at = "FRA"
             start = "5s"
             for = "5s"

@@ -6,12 +6,12 @@ use snapbox::str;
 use edgelag_test_support::repository::has_extension;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::{refused, small};
-use crate::edgelag::Folder;
+use super::{check_invalid, edit_small};
+use crate::edgelag::TestDir;
 
 #[test]
-fn files_that_extend_one_another_in_a_cycle() {
-    let folder = Folder::empty()
+fn rejects_cyclic_or_invalid_extends() {
+    let dir = TestDir::empty()
         .file("a.toml", "extends = \"b.toml\"\nseed = 1\n")
         .file("b.toml", "extends = \"a.toml\"\nseed = 2\n")
         .file("self.toml", "extends = \"./self.toml\"\nseed = 2\n")
@@ -21,8 +21,7 @@ fn files_that_extend_one_another_in_a_cycle() {
 
     let mut messages = Transcript::default();
     for name in ["a", "self", "lost", "list", "preset"] {
-        folder
-            .edgelag(&format!("check {name}.toml"))
+        dir.edgelag(&format!("check {name}.toml"))
             .run()
             .exits(2)
             .add_stderr_to(&mut messages, name);
@@ -42,10 +41,10 @@ fn extended_files_are_not_quoted() {
         "seed = 1\npassword = secret\n",
         "[network]\nsecret = 1\n",
     ] {
-        let folder = Folder::empty()
+        let dir = TestDir::empty()
             .file("login.toml", text)
             .file("s.toml", "extends = \"login.toml\"\nseed = 2\n");
-        let said = folder
+        let stderr = dir
             .edgelag("check s.toml")
             .run()
             .exits(2)
@@ -53,12 +52,12 @@ fn extended_files_are_not_quoted() {
             .stderr();
 
         for quoted in ["= \"secret", "= secret", "secret = "] {
-            assert!(!said.contains(quoted), "{said}");
+            assert!(!stderr.contains(quoted), "{stderr}");
         }
 
         // The same file is quoted if the user names it.
-        let said = folder.edgelag("check login.toml").run().exits(2).stderr();
-        assert!(said.contains("secret"), "{said}");
+        let stderr = dir.edgelag("check login.toml").run().exits(2).stderr();
+        assert!(stderr.contains("secret"), "{stderr}");
     }
 
     messages.assert_eq(stored("diagnostics/files/extended_files_are_not_quoted"));
@@ -66,20 +65,21 @@ fn extended_files_are_not_quoted() {
 
 /// Tables of round trips exported from a spreadsheet.
 #[test]
-fn mistakes_in_a_matrix() {
-    let full = indoc! {"
+fn rejects_malformed_rtt_matrix() {
+    let valid_matrix = indoc! {"
         from,to,rtt_ms
         FRA,SIN,160
         FRA,IAD,90
         IAD,SIN,220
     "};
-    let text = small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "m.csv""#)]);
-    let folder = |matrix: &[u8]| Folder::empty().file("s.toml", &text).file("m.csv", matrix);
-    folder(full.as_bytes())
+    let text = edit_small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "m.csv""#)]);
+    let dir_with_matrix =
+        |matrix: &[u8]| TestDir::empty().file("s.toml", &text).file("m.csv", matrix);
+    dir_with_matrix(valid_matrix.as_bytes())
         .edgelag("check s.toml")
         .run()
         .exits(0)
-        .says_nothing();
+        .no_stderr();
 
     let mut messages = Transcript::default();
     for matrix in [
@@ -96,11 +96,11 @@ fn mistakes_in_a_matrix() {
         b"from,to,rtt_ms\nFRA,S\xffN,1\n",
         b"from,to,rtt_ms\nFRA,SIN,\x1b]0;pwn\x07\n",
     ] {
-        let folder = folder(matrix);
-        let ran = folder.edgelag("check s.toml").run().exits(2);
-        messages.add(matrix.escape_ascii(), ran.stderr());
+        let dir = dir_with_matrix(matrix);
+        let output = dir.edgelag("check s.toml").run().exits(2);
+        messages.add(matrix.escape_ascii(), output.stderr());
 
-        let colored = folder.edgelag("check s.toml --color always").run().exits(2);
+        let colored = dir.edgelag("check s.toml --color always").run().exits(2);
         assert!(!colored.stderr().contains('\u{7}'), "{colored:?}");
     }
 
@@ -108,9 +108,9 @@ fn mistakes_in_a_matrix() {
 }
 
 #[test]
-fn a_matrix_must_be_a_regular_file() {
-    let text = small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "m.csv""#)]);
-    let missing = Folder::empty().file("s.toml", text);
+fn rtt_matrix_must_be_regular_file() {
+    let text = edit_small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "m.csv""#)]);
+    let missing = TestDir::empty().file("s.toml", text);
     missing
         .edgelag("check s.toml")
         .run()
@@ -124,8 +124,8 @@ error: cannot read `m.csv`: No such file or directory (os error 2)
 
 "#]]);
 
-    let endless = small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "/dev/zero""#)]);
-    refused(endless).stderr_eq(str![[r#"
+    let endless = edit_small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "/dev/zero""#)]);
+    check_invalid(endless).stderr_eq(str![[r#"
 error: cannot read `/dev/zero`: it is not a regular file
  --> s.toml:8:1
   |
@@ -148,14 +148,17 @@ fn names_are_escaped_for_each_file_format() {
         "$(id)",
     ];
 
-    let own: String = names
+    let custom_locations: String = names
         .iter()
         .map(|name| format!("\"{name}\" = {{}}\n"))
         .collect();
     let list = names.map(|name| format!("\"{name}\"")).join(", ");
-    let text = small(&[
+    let text = edit_small(&[
         (r#"edges = ["FRA", "SIN"]"#, &format!("edges = [{list}]")),
-        ("[network]", &format!("[locations.own]\n{own}[network]")),
+        (
+            "[network]",
+            &format!("[locations.own]\n{custom_locations}[network]"),
+        ),
         ("namespace.kv", r#"namespace."=kv & <b>""#),
         (r#"namespace = "kv""#, r#"namespace = "=kv & <b>""#),
     ]);
@@ -174,17 +177,13 @@ fn names_are_escaped_for_each_file_format() {
             arrivals.poisson = '20/s'
         "};
 
-    let folder = Folder::empty().file(
+    let dir = TestDir::empty().file(
         "@x.toml",
         format!("title = \"<script>alert(2)</script>\"\n{text}"),
     );
-    folder
-        .edgelag("run @x.toml -o out")
-        .run()
-        .exits(0)
-        .says_nothing();
+    dir.edgelag("run @x.toml -o out").run().exits(0).no_stderr();
 
-    for (name, bytes) in folder.results("out") {
+    for (name, bytes) in dir.results("out") {
         let text = String::from_utf8(bytes).unwrap();
         if has_extension(&name, "csv") {
             for row in csv::Reader::from_reader(text.as_bytes()).records() {
@@ -202,13 +201,11 @@ fn names_are_escaped_for_each_file_format() {
     }
 
     assert!(
-        folder.text("out/summary.csv").contains(r#","a,b""c","#),
+        dir.text("out/summary.csv").contains(r#","a,b""c","#),
         "RFC 4180"
     );
     assert!(
-        folder
-            .text("out/latency.svg")
-            .contains("=kv &amp; &lt;b&gt;"),
+        dir.text("out/latency.svg").contains("=kv &amp; &lt;b&gt;"),
         "shown as written"
     );
 }

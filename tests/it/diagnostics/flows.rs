@@ -4,11 +4,11 @@ use indoc::{formatdoc, indoc};
 
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::refused;
-use crate::edgelag::Folder;
+use super::check_invalid;
+use crate::edgelag::TestDir;
 
 /// A deployment, and visitors whose table ends the text and lacks `steps`.
-const SITE: &str = r#"duration = "60s"
+const WEBSITE: &str = r#"duration = "60s"
 namespace.pages = { keys.count = 10, replicas = ["IAD"], replication.single = {} }
 namespace.assets = { keys.count = 10, replicas = ["IAD"], replication.single = {} }
 [client.deploy]
@@ -21,14 +21,14 @@ arrivals.poisson = "5/s"
 "#;
 
 /// The steps of a visit, with more keys in the second one.
-fn visit(keys: &str) -> String {
-    format!(r#"steps = [{{ read = "pages" }}, {{ read = "assets", {keys} }}]"#)
+fn visit(settings: &str) -> String {
+    format!(r#"steps = [{{ read = "pages" }}, {{ read = "assets", {settings} }}]"#)
 }
 
 /// The message for a scenario that has exactly one error, with help.
 #[track_caller]
-fn only_error(text: &str) -> String {
-    let message = refused(text).stderr();
+fn single_error(text: &str) -> String {
+    let message = check_invalid(text).stderr();
     let errors = message.lines().filter(|line| line.starts_with("error"));
     assert_eq!(errors.count(), 1, "{message}");
     assert!(message.contains("= help: "), "{message}");
@@ -37,16 +37,16 @@ fn only_error(text: &str) -> String {
 
 /// The errors for each of these ends of the visitors' table.
 #[track_caller]
-fn errors_with(ends: &[impl AsRef<str>]) -> Transcript {
+fn errors_with(suffixes: &[impl AsRef<str>]) -> Transcript {
     let mut messages = Transcript::default();
-    for end in ends.iter().map(AsRef::as_ref) {
-        messages.add(end, only_error(&format!("{SITE}{end}\n")));
+    for suffix in suffixes.iter().map(AsRef::as_ref) {
+        messages.add(suffix, single_error(&format!("{WEBSITE}{suffix}\n")));
     }
     messages
 }
 
 #[test]
-fn invalid_lists_of_steps() {
+fn rejects_invalid_step_lists() {
     let too_many = format!("steps = [\n{}]", "{ read = 'pages' },".repeat(21));
     errors_with(&[
         "",
@@ -66,7 +66,7 @@ fn invalid_lists_of_steps() {
 }
 
 #[test]
-fn requirements_without_effect() {
+fn rejects_requirements_without_effect() {
     let mut messages = errors_with(&[
         "steps = [{ read = 'pages', requires = 'same' }]",
         "steps = [{ write = 'pages', keep = '1s' }, { write = 'assets', keep = '1s' }]",
@@ -75,13 +75,13 @@ fn requirements_without_effect() {
         &visit("requires = 'pages'"),
     ]);
 
-    let unlinked = SITE.replace(r#", { write = "pages" }"#, "") + &visit("keep = '1s'");
-    messages.add("no flow writes both", only_error(&unlinked));
+    let unlinked = WEBSITE.replace(r#", { write = "pages" }"#, "") + &visit("keep = '1s'");
+    messages.add("no flow writes both", single_error(&unlinked));
     messages.assert_eq(stored("diagnostics/flows/requirements_without_effect"));
 }
 
 #[test]
-fn steps_that_ask_for_the_impossible() {
+fn rejects_impossible_steps() {
     errors_with(&[
         visit("at = 'SIN', retries.backoff = '1s'"),
         visit("at = ['FRA', 'SIN'], fallback = 'primary'"),
@@ -97,7 +97,7 @@ fn steps_that_ask_for_the_impossible() {
 /// with 100 retries, sends 1 + 100 × 101 operations. With 10 keys, 40 retries and 30 of the client,
 /// it sends (1 + 10 × 41) × 31.
 #[test]
-fn flows_without_bounds() {
+fn rejects_unbounded_flows() {
     errors_with(&[
         visit("retries = 3"),
         visit("retries = 'forever'"),
@@ -118,7 +118,7 @@ fn flows_without_bounds() {
 /// The site with further flows of 20 steps each.
 fn with_flows(count: usize) -> String {
     let steps = "{ read = 'pages' },".repeat(20);
-    let mut text = format!("{SITE}steps = [{{ read = 'pages' }}]\n");
+    let mut text = format!("{WEBSITE}steps = [{{ read = 'pages' }}]\n");
     for number in 0..count {
         text += &formatdoc! {"
             [client.c{number}]
@@ -132,14 +132,14 @@ fn with_flows(count: usize) -> String {
 
 /// With the two steps of the deployment and that of the visitors, the 100th flow exceeds the limit.
 #[test]
-fn all_steps_together_are_limited() {
+fn limits_total_step_count() {
     edgelag_test_support::lab::load(&with_flows(99));
-    let message = only_error(&with_flows(100));
+    let message = single_error(&with_flows(100));
     assert!(message.starts_with("error: the steps of all clients exceed the limit of 2000"));
 }
 
 #[test]
-fn keys_of_clients_that_do_not_fit_steps() {
+fn rejects_client_settings_incompatible_with_steps() {
     errors_with(
         &[
             "namespace = 'pages'",
@@ -156,19 +156,22 @@ fn keys_of_clients_that_do_not_fit_steps() {
 
 /// The deployment and the visitors both use the namespaces, in opposite orders.
 #[test]
-fn numbers_of_keys_that_do_not_fit() {
+fn rejects_mismatched_key_counts() {
     let mut messages =
         errors_with(&["steps = [{ read = 'pages', key = 'a' }, { read = 'pages', key = 'b' }]"]);
 
-    let more_assets = SITE.replace("assets = { keys.count = 10", "assets = { keys.count = 20");
-    messages.add("20 assets", only_error(&(more_assets + &visit("keys = 2"))));
+    let more_assets = WEBSITE.replace("assets = { keys.count = 10", "assets = { keys.count = 20");
+    messages.add(
+        "20 assets",
+        single_error(&(more_assets + &visit("keys = 2"))),
+    );
     messages.assert_eq(stored("diagnostics/flows/numbers_of_keys"));
 }
 
 #[test]
-fn paths_to_missing_steps() {
-    let text = format!("{SITE}{}\n", visit("keep = '1s'"));
-    let folder = Folder::empty().file("s.toml", &text);
+fn rejects_paths_to_missing_steps() {
+    let text = format!("{WEBSITE}{}\n", visit("keep = '1s'"));
+    let dir = TestDir::empty().file("s.toml", &text);
 
     let mut messages = Transcript::default();
     for options in [
@@ -179,14 +182,14 @@ fn paths_to_missing_steps() {
         "--set client.visitors.reads=5/s",
         "--set client.visitor.at=SIN",
     ] {
-        let ran = folder.edgelag(&format!("check s.toml {options}")).run();
-        ran.exits(2).add_stderr_to(&mut messages, options);
+        let output = dir.edgelag(&format!("check s.toml {options}")).run();
+        output.exits(2).add_stderr_to(&mut messages, options);
     }
 
     let variant = indoc! {"
         [variant.a]
         [variant.b]
         client.visitors.steps.3.keep = '1h'"};
-    messages.add(variant, only_error(&(text + variant)));
+    messages.add(variant, single_error(&(text + variant)));
     messages.assert_eq(stored("diagnostics/flows/paths_to_missing_steps"));
 }

@@ -6,13 +6,13 @@ use snapbox::str;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::{refused, small};
-use crate::edgelag::{Folder, Ran};
+use super::{check_invalid, edit_small};
+use crate::edgelag::{CommandOutput, TestDir};
 
 /// An edit of the small scenario that must be rejected: its name, and the texts to replace.
-type Bad = (&'static str, &'static [(&'static str, &'static str)]);
+type InvalidEdit = (&'static str, &'static [(&'static str, &'static str)]);
 
-const BAD: &[Bad] = &[
+const INVALID_EDITS: &[InvalidEdit] = &[
     // Syntax
     ("truncated", &[("[client.users]", "[client.\"use")]),
     ("key twice", &[("seed = 7", "seed = 7\nseed = 8")]),
@@ -327,10 +327,10 @@ const BAD: &[Bad] = &[
 ];
 
 #[test]
-fn hostile_scenarios_are_refused() {
+fn rejects_hostile_scenarios() {
     let mut messages = Transcript::default();
-    for (case, edits) in BAD {
-        messages.add(case, refused(small(edits)).stderr());
+    for (case, edits) in INVALID_EDITS {
+        messages.add(case, check_invalid(edit_small(edits)).stderr());
     }
     messages.assert_eq(stored("diagnostics/hostile/hostile_scenarios_are_refused"));
 }
@@ -338,34 +338,38 @@ fn hostile_scenarios_are_refused() {
 /// Runs an unusual but valid scenario. Returns its summary, which has no undefined numbers, and
 /// this number of rows with an interval that has no upper end.
 #[track_caller]
-fn summary_of(text: &str, unbounded_rows: usize) -> String {
-    let folder = Folder::empty().file("small.toml", text);
-    folder.edgelag("run small.toml -o out").run().exits(0);
+fn summary_csv(text: &str, unbounded_rows: usize) -> String {
+    let dir = TestDir::empty().file("small.toml", text);
+    dir.edgelag("run small.toml -o out").run().exits(0);
 
-    let summary = folder.text("out/summary.csv");
+    let summary = dir.text("out/summary.csv");
     assert!(!summary.contains("NaN"), "{summary}");
-    for text in ["inf", ",staleness,max,0,s,0,inf,"] {
-        assert_eq!(summary.matches(text).count(), unbounded_rows, "{summary}");
+    for pattern in ["inf", ",staleness,max,0,s,0,inf,"] {
+        assert_eq!(
+            summary.matches(pattern).count(),
+            unbounded_rows,
+            "{summary}"
+        );
     }
     summary
 }
 
 /// The cell with the value of a share of all reads, if the summary has its row.
-fn share_of_reads<'s>(summary: &'s str, metric: &str) -> Option<&'s str> {
+fn read_rate_value<'s>(summary: &'s str, metric: &str) -> Option<&'s str> {
     let (_, cells) = summary.split_once(&format!(",kv,*,read,{metric},rate,"))?;
     cells.split(',').next()
 }
 
 #[test]
-fn a_byte_order_mark_and_windows_line_ends_change_nothing() {
-    let plain = summary_of(SMALL, 0);
-    assert_eq!(summary_of(&format!("\u{feff}{SMALL}"), 0), plain);
-    assert_eq!(summary_of(&SMALL.replace('\n', "\r\n"), 0), plain);
+fn bom_and_crlf_do_not_affect_results() {
+    let plain = summary_csv(SMALL, 0);
+    assert_eq!(summary_csv(&format!("\u{feff}{SMALL}"), 0), plain);
+    assert_eq!(summary_csv(&SMALL.replace('\n', "\r\n"), 0), plain);
 }
 
 #[test]
-fn the_least_rate_and_no_probes_are_accepted() {
-    let idle = Folder::empty().file("s.toml", small(&[("40/s", "5e-324/s")]));
+fn accepts_subnormal_rate_and_empty_probe_list() {
+    let idle = TestDir::empty().file("s.toml", edit_small(&[("40/s", "5e-324/s")]));
     assert!(
         idle.edgelag("run s.toml")
             .run()
@@ -374,33 +378,35 @@ fn the_least_rate_and_no_probes_are_accepted() {
             .contains("No results")
     );
 
-    summary_of(&small(&[("[client", "visibility.delays = []\n[client")]), 0);
+    summary_csv(
+        &edit_small(&[("[client", "visibility.delays = []\n[client")]),
+        0,
+    );
 }
 
 #[test]
-fn without_writes_no_read_is_stale() {
-    let summary = summary_of(&small(&[("write = 0.1", "write = 0")]), 0);
-    assert_eq!(share_of_reads(&summary, "stale_rate"), Some("0"));
+fn read_only_workload_has_no_stale_reads() {
+    let summary = summary_csv(&edit_small(&[("write = 0.1", "write = 0")]), 0);
+    assert_eq!(read_rate_value(&summary, "stale_rate"), Some("0"));
 }
 
 #[test]
-fn a_ttl_of_zero_gives_no_hits() {
-    let summary = summary_of(&small(&[(r#"ttl = "2s""#, r#"ttl = "0s""#)]), 0);
-    assert_eq!(share_of_reads(&summary, "hit_ratio"), Some("0"));
+fn zero_ttl_yields_no_hits() {
+    let summary = summary_csv(&edit_small(&[(r#"ttl = "2s""#, r#"ttl = "0s""#)]), 0);
+    assert_eq!(read_rate_value(&summary, "hit_ratio"), Some("0"));
 }
 
 #[test]
-fn without_reads_there_is_no_stale_rate() {
-    let summary = summary_of(&small(&[("read = 0.9", "read = 0")]), 0);
-    assert_eq!(share_of_reads(&summary, "stale_rate"), None);
+fn write_only_workload_has_no_stale_rate() {
+    let summary = summary_csv(&edit_small(&[("read = 0.9", "read = 0")]), 0);
+    assert_eq!(read_rate_value(&summary, "stale_rate"), None);
 }
 
 /// An interval needs two trials. With one trial the cell is empty, and a warning explains it.
 #[test]
 fn one_trial_has_no_interval() {
-    let folder = Folder::with_small();
-    folder
-        .edgelag("run small.toml --trials 1 -o out")
+    let dir = TestDir::with_small();
+    dir.edgelag("run small.toml --trials 1 -o out")
         .run()
         .exits(0)
         .stderr_eq(str![[r#"
@@ -412,7 +418,7 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
 
 "#]]);
 
-    for row in folder.table("out/summary.csv") {
+    for row in dir.table("out/summary.csv") {
         // Maxima and events that never occurred have an upper bound even with one trial.
         if row["value"] != "0" && row["stat"] != "max" {
             assert_eq!(&row["ci_lo"], "", "{row:?}");
@@ -423,13 +429,13 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
 
 /// The message names the invalid byte and its offset. Nothing is replaced silently.
 #[test]
-fn bytes_that_are_not_utf8() {
+fn rejects_invalid_utf8() {
     let mut bytes = SMALL.as_bytes().to_vec();
     bytes.splice(0..0, *b"title = \"a\xffb\"\n");
-    let ran = refused(&bytes);
-    assert!(ran.stderr().contains("0xFF at offset 10"), "{ran:?}");
+    let output = check_invalid(&bytes);
+    assert!(output.stderr().contains("0xFF at offset 10"), "{output:?}");
 
-    ran.stderr_eq(str![[r#"
+    output.stderr_eq(str![[r#"
 error: byte 0xFF at offset 10 is not valid UTF-8
  --> s.toml:1:11
   |
@@ -442,53 +448,53 @@ error: byte 0xFF at offset 10 is not valid UTF-8
 }
 
 #[track_caller]
-fn refused_quickly(text: String) -> Ran {
-    let folder = Folder::empty().file("s.toml", text);
-    folder.edgelag("check s.toml").cpu_limit(20).run().exits(2)
+fn assert_rejected_quickly(text: String) -> CommandOutput {
+    let dir = TestDir::empty().file("s.toml", text);
+    dir.edgelag("check s.toml").cpu_limit(20).run().exits(2)
 }
 
 /// Inputs that aim to exhaust time or memory are rejected within seconds.
 #[test]
 #[ignore = "slow"]
-fn hostile_sizes_are_refused_quickly() {
-    let long = format!("title = \"{}\"\n", "x".repeat(50_000_000));
-    refused_quickly(long).stderr_eq(str![[r#"
+fn rejects_oversized_input_quickly() {
+    let long_title = format!("title = \"{}\"\n", "x".repeat(50_000_000));
+    assert_rejected_quickly(long_title).stderr_eq(str![[r#"
 error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
 
 "#]]);
 
     let mut messages = Transcript::default();
-    for deep in [
+    for nested_toml in [
         format!("{}b = 1\n", "a.".repeat(200_000)),
         format!("a = {}\n", "[".repeat(300_000)),
         format!("[{}b]\n", "a.".repeat(200_000)),
         format!("a = {}\n", "{b=".repeat(200_000)),
     ] {
-        let start = format!("{}…", &deep[..10]);
-        refused_quickly(deep).add_stderr_to(&mut messages, start);
+        let prefix = format!("{}…", &nested_toml[..10]);
+        assert_rejected_quickly(nested_toml).add_stderr_to(&mut messages, prefix);
     }
 
     messages.assert_eq(stored(
         "diagnostics/hostile/hostile_sizes_are_refused_quickly",
     ));
 
-    let many: String = (0..20_000).map(|i| format!("bad{i} = 1\n")).collect();
-    let bytes = refused_quickly(many + SMALL).stderr().len();
+    let unknown_keys: String = (0..20_000).map(|i| format!("bad{i} = 1\n")).collect();
+    let bytes = assert_rejected_quickly(unknown_keys + SMALL).stderr().len();
     assert!(bytes < 100_000, "{bytes} bytes of messages");
 }
 
 /// The number of points is rejected before any allocation.
 #[test]
-fn a_sweep_of_a_million_points_is_refused() {
-    let hundred: Vec<String> = (1..=100).map(|i| i.to_string()).collect();
-    let list = hundred.join(", ");
+fn rejects_million_point_sweep() {
+    let values: Vec<String> = (1..=100).map(|i| i.to_string()).collect();
+    let list = values.join(", ");
     let sweep = formatdoc! {r#"
         [sweep]
         seed = [{list}]
         trials = [{list}]
         "namespace.kv.keys.count" = [{list}]
     "#};
-    refused(format!("{SMALL}{sweep}")).stderr_eq(str![[r#"
+    check_invalid(format!("{SMALL}{sweep}")).stderr_eq(str![[r#"
 error: the run has 1000000 cases; the limit is 1000
   --> s.toml:22:29
    |
@@ -502,18 +508,21 @@ error: the run has 1000000 cases; the limit is 1000
 
 /// More location names than the limit are rejected.
 #[test]
-fn too_many_locations_are_refused() {
-    let own: String = (0..5_001).map(|i| format!("l{i} = {{}}\n")).collect();
+fn rejects_too_many_locations() {
+    let definitions: String = (0..5_001).map(|i| format!("l{i} = {{}}\n")).collect();
     let names: Vec<String> = (0..5_001).map(|i| format!("\"l{i}\"")).collect();
-    let text = small(&[
+    let text = edit_small(&[
         (
             r#"edges = ["FRA", "SIN"]"#,
             &format!("edges = [{}]", names.join(",")),
         ),
-        ("[network]", &format!("[locations.own]\n{own}[network]")),
+        (
+            "[network]",
+            &format!("[locations.own]\n{definitions}[network]"),
+        ),
     ]);
 
-    refused(text).stderr_eq(str![[r#"
+    check_invalid(text).stderr_eq(str![[r#"
 error: 5001 locations exceed the limit of 2000
  --> s.toml:6:9
   |
@@ -531,10 +540,10 @@ error: 5001 locations exceed the limit of 2000
 
 /// Probes and legs are numbered with sixteen bits, so more are rejected.
 #[test]
-fn too_many_delays_and_links_are_refused() {
+fn rejects_too_many_delays_and_links() {
     let delays: Vec<String> = (1..=1_001).map(|i| format!("\"{i}ms\"")).collect();
     let delays = format!("visibility.delays = [{}]\n[client", delays.join(","));
-    refused(small(&[("[client", &delays)])).stderr_eq(str![[r#"
+    check_invalid(edit_small(&[("[client", &delays)])).stderr_eq(str![[r#"
 error: 1001 delays exceed the limit of 1000
   --> s.toml:14:21
    |
@@ -544,7 +553,7 @@ error: 1001 delays exceed the limit of 1000
 "#]]);
 
     let links = "[[network.link]]\nlegs.request = \"1s\"\n".repeat(10_000);
-    refused(format!("{SMALL}{links}")).stderr_eq(str![[r#"
+    check_invalid(format!("{SMALL}{links}")).stderr_eq(str![[r#"
 error: 10000 links exceed the limit of 1000
   --> s.toml:19:1
    |
@@ -556,14 +565,14 @@ error: 10000 links exceed the limit of 1000
 
 /// Links between all pairs of a long list are processed in one pass.
 #[test]
-fn links_between_hundreds_of_locations_are_quick() {
+fn all_to_all_link_resolves_quickly() {
     let link = indoc! {r#"
         [[network.link]]
         from = "edges"
         to = "edges"
         legs.request = "1ms"
     "#};
-    let text = small(&[(r#"edges = ["FRA", "SIN"]"#, r#"edges = "all""#)]) + link;
-    let folder = Folder::empty().file("s.toml", text);
-    folder.edgelag("check s.toml").cpu_limit(5).run().exits(0);
+    let text = edit_small(&[(r#"edges = ["FRA", "SIN"]"#, r#"edges = "all""#)]) + link;
+    let dir = TestDir::empty().file("s.toml", text);
+    dir.edgelag("check s.toml").cpu_limit(5).run().exits(0);
 }

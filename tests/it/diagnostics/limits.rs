@@ -12,24 +12,24 @@ use edgelag_test_support::lab::try_load;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use super::small;
-use crate::edgelag::Folder;
+use super::edit_small;
+use crate::edgelag::TestDir;
 
 /// The arrivals and the mix of [`SMALL`], which a trace replaces.
 const ARRIVALS: &str = "arrivals.poisson = \"40/s\"\nmix = { read = 0.9, write = 0.1 }";
 
 /// Joins the entries for the numbers below `count`.
-fn each(count: usize, entry: impl Fn(usize) -> String) -> String {
+fn concat_entries(count: usize, entry: impl Fn(usize) -> String) -> String {
     (0..count).map(entry).collect()
 }
 
 fn with_unknown_locations(count: usize) -> String {
-    let names = each(count, |number| format!("\"x{number}\","));
-    small(&[(r#"at = "edges""#, &format!("at = [{names}]"))])
+    let names = concat_entries(count, |number| format!("\"x{number}\","));
+    edit_small(&[(r#"at = "edges""#, &format!("at = [{names}]"))])
 }
 
-fn with_own_locations(count: usize) -> String {
-    let locations = each(count, |number| {
+fn with_custom_locations(count: usize) -> String {
+    let locations = concat_entries(count, |number| {
         let degrees = number % 180;
         format!("p{number} = {{ latitude = 1, longitude = {degrees}.5 }}\n")
     });
@@ -40,12 +40,12 @@ fn with_own_locations(count: usize) -> String {
 /// time grew quadratically.
 #[test]
 #[ignore = "slow"]
-fn counts_beyond_their_limits_are_refused_at_once() {
-    let thresholds = each(4_000, |number| {
+fn rejects_excessive_counts_quickly() {
+    let thresholds = concat_entries(4_000, |number| {
         format!(r#""latency{{op=\"read\"}}.p99 < {}ms","#, number + 1)
     });
-    let bad_thresholds = each(30_000, |number| format!("\"x{number} < 1ms\","));
-    let faults = each(4_000, |millis| {
+    let bad_thresholds = concat_entries(30_000, |number| format!("\"x{number} < 1ms\","));
+    let faults = concat_entries(4_000, |millis| {
         formatdoc! {r#"
             [fault.f{millis}]
             what.replica-down.at = "FRA"
@@ -53,8 +53,8 @@ fn counts_beyond_their_limits_are_refused_at_once() {
             for = "1ms"
         "#}
     });
-    let variants = each(20_000, |number| format!("[variant.v{number}]\n"));
-    let seeds = each(1_000, |seed| format!("{seed},"));
+    let variants = concat_entries(20_000, |number| format!("[variant.v{number}]\n"));
+    let seeds = concat_entries(1_000, |seed| format!("{seed},"));
     let sweep = format!("[sweep]\nseed = [{seeds}]\n");
 
     let mut messages = Transcript::default();
@@ -67,11 +67,11 @@ fn counts_beyond_their_limits_are_refused_at_once() {
         ("locations of clients", with_unknown_locations(16_000)),
         ("faults", format!("{SMALL}{faults}")),
         ("variants", format!("{SMALL}{variants}")),
-        ("own locations", with_own_locations(14_000)),
-        ("values of a sweep", with_own_locations(1_900) + &sweep),
+        ("own locations", with_custom_locations(14_000)),
+        ("values of a sweep", with_custom_locations(1_900) + &sweep),
     ] {
-        let folder = Folder::empty().file("s.toml", text);
-        let errors = folder
+        let dir = TestDir::empty().file("s.toml", text);
+        let errors = dir
             .edgelag("check s.toml")
             .cpu_limit(15)
             .run()
@@ -88,7 +88,7 @@ fn counts_beyond_their_limits_are_refused_at_once() {
 
 /// Shows the first twenty errors and counts the others.
 #[test]
-fn at_most_twenty_errors_are_shown() {
+fn shows_at_most_twenty_errors() {
     let text = with_unknown_locations(1_000);
     let errors = try_load(&text, "").map(drop).expect_err("they are unknown");
     assert_eq!(errors.matches("error: unknown location").count(), 20);
@@ -101,16 +101,16 @@ fn at_most_twenty_errors_are_shown() {
 
 /// A line is not read further once it exceeds the maximum length.
 #[test]
-fn a_long_line_of_a_trace_is_refused() {
-    let text = small(&[(ARRIVALS, r#"trace.file = "t.csv""#)]);
-    let long = || {
+fn rejects_overlong_trace_line() {
+    let text = edit_small(&[(ARRIVALS, r#"trace.file = "t.csv""#)]);
+    let open_trace = || {
         let line = std::io::repeat(b'x').take(16 << 20);
         Ok(Box::new(b"time,key\n1,a\n2,".chain(line)) as Box<dyn Read + Send>)
     };
-    let files = |_: &str| Ok(SourceFile::new(long));
-    let refused =
+    let files = |_: &str| Ok(SourceFile::new(open_trace));
+    let load_error =
         scenario::load("s.toml", text.as_bytes(), &[], &files).expect_err("it is too long");
-    let error = refused.to_string();
+    let error = load_error.to_string();
 
     assert_text(
         &error,
@@ -128,31 +128,29 @@ error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
 /// Opening a pipe would block until another process writes to it.
 #[cfg(unix)]
 #[test]
-fn a_pipe_is_refused() {
+fn rejects_named_pipe() {
     let trace = r#"trace.file = "pipe""#;
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file(
             "matrix.toml",
-            small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "pipe""#)]),
+            edit_small(&[(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "pipe""#)]),
         )
         .file("extends.toml", "extends = \"pipe.toml\"\nseed = 1\n")
-        .file("trace.toml", small(&[(ARRIVALS, trace)]));
+        .file("trace.toml", edit_small(&[(ARRIVALS, trace)]));
 
-    folder.make_pipe("pipe");
-    folder.make_pipe("pipe.toml");
+    dir.make_pipe("pipe");
+    dir.make_pipe("pipe.toml");
 
     let mut messages = Transcript::default();
     for scenario in ["pipe", "matrix.toml", "extends.toml", "trace.toml"] {
-        folder
-            .edgelag(&format!("check {scenario}"))
+        dir.edgelag(&format!("check {scenario}"))
             .run()
             .exits(2)
             .add_stderr_to(&mut messages, scenario);
     }
     messages.assert_eq(stored("diagnostics/limits/a_pipe_is_refused"));
 
-    folder
-        .edgelag("check -")
+    dir.edgelag("check -")
         .stdin(SMALL.as_bytes())
         .run()
         .exits(0);

@@ -6,13 +6,13 @@ use snapbox::str;
 
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use super::{refused, says, small};
+use super::{assert_error, check_invalid, edit_small};
 
 const POLICY: &str = "replication.quorum = { r = 1, w = 2 }";
 
 /// The small scenario with other lines of its namespace and more of its clients.
-fn with(namespace: &str, clients: &str) -> String {
-    small(&[
+fn scenario_with(namespace: &str, clients: &str) -> String {
+    edit_small(&[
         (POLICY, namespace),
         ("write = 0.1 }", &format!("write = 0.1 }}\n{clients}")),
     ])
@@ -21,7 +21,7 @@ fn with(namespace: &str, clients: &str) -> String {
 /// The error messages for the small scenario with another policy.
 #[track_caller]
 fn policy_errors(policy: &str) -> String {
-    refused(with(&format!("replication.{policy}"), "")).stderr()
+    check_invalid(scenario_with(&format!("replication.{policy}"), "")).stderr()
 }
 
 #[test]
@@ -70,7 +70,7 @@ fn invalid_quorum_settings() {
 }
 
 #[test]
-fn invalid_settings_of_other_policies() {
+fn invalid_settings_for_other_policies() {
     let mut messages = Transcript::default();
     for policy in [
         r#"primary-backup = { primary = "FRA", bounds = {} }"#,
@@ -92,9 +92,9 @@ fn invalid_settings_of_other_policies() {
 }
 
 #[test]
-fn a_lease_that_is_too_long_is_shown() {
-    says(
-        &with(
+fn rejects_lease_longer_than_election_timeout() {
+    assert_error(
+        &scenario_with(
             r#"replication.consensus = { leader = "FRA", election_timeout = "500ms", lease = "1s" }"#,
             "",
         ),
@@ -113,16 +113,16 @@ const PRIMARY: &str = r#"replication.primary-backup = { primary = "FRA" }"#;
 const SESSIONS: &str = "sessions = { users = 5 }\n";
 
 /// The policy of the small scenario, with more lines.
-fn and(more: &str) -> String {
-    format!("{POLICY}\n{more}")
+fn quorum_with(lines: &str) -> String {
+    format!("{POLICY}\n{lines}")
 }
 
 /// The error messages for each pair of lines of the namespace and of its clients.
 #[track_caller]
-fn errors_of(cases: &[(String, String)]) -> Transcript {
+fn error_transcript(cases: &[(String, String)]) -> Transcript {
     let mut messages = Transcript::default();
     for (namespace, clients) in cases {
-        let errors = refused(with(namespace, clients)).stderr();
+        let errors = check_invalid(scenario_with(namespace, clients)).stderr();
         messages.add(format!("{namespace}\n{clients}"), errors);
     }
     messages
@@ -130,10 +130,10 @@ fn errors_of(cases: &[(String, String)]) -> Transcript {
 
 /// Updates need a single replica that orders writes.
 #[test]
-fn updates_that_a_policy_cannot_order() {
+fn rejects_updates_without_write_ordering() {
     let cases = [
-        (and(r#"updates = "at-owner""#), String::new()),
-        (and("updates.compare-and-set = {}"), String::new()),
+        (quorum_with(r#"updates = "at-owner""#), String::new()),
+        (quorum_with("updates.compare-and-set = {}"), String::new()),
         (
             format!("{PRIMARY}\nupdates.compare-and-set.retries = 101"),
             String::new(),
@@ -146,7 +146,7 @@ fn updates_that_a_policy_cannot_order() {
             String::new(),
         ),
     ];
-    errors_of(&cases).assert_eq(stored(
+    error_transcript(&cases).assert_eq(stored(
         "diagnostics/policies/updates_that_a_policy_cannot_order",
     ));
 }
@@ -154,20 +154,23 @@ fn updates_that_a_policy_cannot_order() {
 #[test]
 fn invalid_limits() {
     let cases = [
-        (and("quota = {}"), String::new()),
-        (and(r#"quota.requests = "0/s""#), String::new()),
+        (quorum_with("quota = {}"), String::new()),
+        (quorum_with(r#"quota.requests = "0/s""#), String::new()),
         (format!("{PRIMARY}\ncatch_up.rate = \"0/s\""), String::new()),
-        (and("catch_up = {}"), String::new()),
-        (and(r#"timeout = "0s""#), String::new()),
-        (and(""), "retries.retries = 101".to_owned()),
+        (quorum_with("catch_up = {}"), String::new()),
+        (quorum_with(r#"timeout = "0s""#), String::new()),
+        (quorum_with(""), "retries.retries = 101".to_owned()),
     ];
-    errors_of(&cases).assert_eq(stored("diagnostics/policies/invalid_limits"));
+    error_transcript(&cases).assert_eq(stored("diagnostics/policies/invalid_limits"));
 }
 
 #[test]
-fn tokens_that_a_policy_cannot_honor() {
+fn rejects_unsupported_session_tokens() {
     let cases = [
-        (and(r#"token.when_behind = "wait""#), SESSIONS.to_owned()),
+        (
+            quorum_with(r#"token.when_behind = "wait""#),
+            SESSIONS.to_owned(),
+        ),
         (
             "replication.gossip.every = '1s'\ntoken.when_behind = 'primary'".to_owned(),
             SESSIONS.to_owned(),
@@ -177,16 +180,16 @@ fn tokens_that_a_policy_cannot_honor() {
             format!("{SESSIONS}hedge.after = '10ms'"),
         ),
     ];
-    errors_of(&cases).assert_eq(stored(
+    error_transcript(&cases).assert_eq(stored(
         "diagnostics/policies/tokens_that_a_policy_cannot_honor",
     ));
 }
 
 #[test]
-fn a_clock_that_drifts_too_far() {
-    says(
-        &with(
-            &and(r#"conflicts.clock = { skew.normal = "1ms", drift_ppm = 2_000 }"#),
+fn rejects_excessive_clock_drift() {
+    assert_error(
+        &scenario_with(
+            &quorum_with(r#"conflicts.clock = { skew.normal = "1ms", drift_ppm = 2_000 }"#),
             "",
         ),
         str![[r#"
@@ -202,10 +205,11 @@ error: `drift_ppm` is 2000 ppm; it must be from 0 to 1000
 
 /// Isolated writes do not support hedged reads.
 #[test]
-fn isolated_writes_under_hedged_reads() {
-    let hedged = "replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge = \"5ms\" }";
-    let error = refused(with(
-        &format!("{hedged}\nvisibility.isolated_writes = 10"),
+fn rejects_isolated_writes_with_hedged_reads() {
+    let hedged_policy =
+        "replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge = \"5ms\" }";
+    let error = check_invalid(scenario_with(
+        &format!("{hedged_policy}\nvisibility.isolated_writes = 10"),
         "",
     ))
     .stderr();
@@ -233,7 +237,7 @@ error: this replication policy does not support isolated writes
 }
 
 #[test]
-fn one_replica_that_is_several() {
+fn rejects_single_policy_with_multiple_replicas() {
     assert_text(
         policy_errors("single = {}"),
         str![[r#"
@@ -248,7 +252,7 @@ error: `single` needs exactly one replica, or `per_key = true`; the namespace ha
 }
 
 #[test]
-fn a_witness_that_is_named_twice() {
+fn rejects_duplicate_witness() {
     assert_text(
         policy_errors(r#"consensus = { leader = "FRA", witnesses = ["IAD", "IAD"] }"#),
         str![[r#"
@@ -265,12 +269,12 @@ error: `IAD` is listed twice
 /// A client in a closed loop is always the same user, while sessions draw a user for each
 /// operation.
 #[test]
-fn a_closed_loop_of_users() {
-    let closed = small(&[(
+fn rejects_closed_loop_with_sessions() {
+    let scenario = edit_small(&[(
         r#"arrivals.poisson = "40/s""#,
         "sessions = { users = 5 }\narrivals.closed = { clients = 2, think = \"1s\" }",
     )]);
-    refused(closed).stderr_eq(str![[r#"
+    check_invalid(scenario).stderr_eq(str![[r#"
 error: closed-loop clients cannot have `sessions`
   --> s.toml:18:1
    |
@@ -284,7 +288,7 @@ error: closed-loop clients cannot have `sessions`
 
 /// Only the first distribution counted once, without a word.
 #[test]
-fn two_distributions_at_once() {
+fn rejects_multiple_distributions() {
     let lag = r#"lag = { constant = "1s", exponential.mean = "2s" }"#;
     assert_text(
         policy_errors(&format!(r#"primary-backup = {{ primary = "FRA", {lag} }}"#)),

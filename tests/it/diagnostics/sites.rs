@@ -6,12 +6,12 @@ use snapbox::str;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use super::refused;
+use super::check_invalid;
 
 /// The error messages for the small scenario with additional lines.
 #[track_caller]
 fn errors(lines: &str) -> String {
-    refused(format!("{SMALL}{lines}\n")).stderr()
+    check_invalid(format!("{SMALL}{lines}\n")).stderr()
 }
 
 #[test]
@@ -70,7 +70,7 @@ fn invalid_clients() {
 
 /// Times as dashboards show them.
 #[test]
-fn mistakes_in_percentiles() {
+fn invalid_percentiles() {
     let error = edgelag_base::dist::Percentiles::new(
         vec![edgelag_base::dist::Quantile::new(0.99, 1.0)],
         None,
@@ -85,7 +85,7 @@ help: add another, such as `p50`
     );
 
     let mut messages = Transcript::default();
-    for time in [
+    for percentiles in [
         "p50 = '1ms'",
         "p50 = '3ms', p99 = '2ms'",
         "p50 = '0ms', p99 = '2ms'",
@@ -96,8 +96,8 @@ help: add another, such as `p50`
         let site = formatdoc! {"
             [site.a]
             at = 'FRA'
-            service.read = {{ {time} }}"};
-        messages.add(time, errors(&site));
+            service.read = {{ {percentiles} }}"};
+        messages.add(percentiles, errors(&site));
     }
 
     messages.assert_eq(stored("diagnostics/sites/mistakes_in_percentiles"));

@@ -17,7 +17,7 @@ const MAX_DEPTH: usize = 7;
 
 /// One step from a scenario to a value in it.
 #[derive(Clone, Copy)]
-enum Step<'s> {
+enum Segment<'s> {
     Key(&'s str),
     /// A key that users choose, such as the name of a namespace.
     Name,
@@ -25,46 +25,51 @@ enum Step<'s> {
 }
 
 /// Adds the path of each value that `node` describes, starting with `path`.
-fn add_paths<'s>(
+fn collect_paths<'s>(
     schema: &'s Value,
     node: &'s Value,
-    path: &[Step<'s>],
-    all: &mut Vec<Vec<Step<'s>>>,
+    path: &[Segment<'s>],
+    paths: &mut Vec<Vec<Segment<'s>>>,
 ) {
     if let Some(reference) = node["$ref"].as_str() {
-        add_paths(schema, schema.pointer(&reference[1..]).unwrap(), path, all);
+        collect_paths(
+            schema,
+            schema.pointer(&reference[1..]).unwrap(),
+            path,
+            paths,
+        );
     }
     for keyword in ["allOf", "anyOf", "oneOf"] {
         for alternative in node[keyword].as_array().into_iter().flatten() {
-            add_paths(schema, alternative, path, all);
+            collect_paths(schema, alternative, path, paths);
         }
     }
 
     let properties = node["properties"].as_object().into_iter().flatten();
     let children = properties
-        .map(|(key, child)| (Step::Key(key), child))
+        .map(|(key, child)| (Segment::Key(key), child))
         .chain([
-            (Step::Name, &node["additionalProperties"]),
-            (Step::Element, &node["items"]),
+            (Segment::Name, &node["additionalProperties"]),
+            (Segment::Element, &node["items"]),
         ]);
-    for (step, child) in children {
+    for (segment, child) in children {
         if child.is_object() && path.len() < MAX_DEPTH {
-            let longer = [path, &[step]].concat();
-            add_paths(schema, child, &longer, all);
-            all.push(longer);
+            let child_path = [path, &[segment]].concat();
+            collect_paths(schema, child, &child_path, paths);
+            paths.push(child_path);
         }
     }
 }
 
 /// An ellipsis stands for a value that only the user knows, and the schema does not describe the
 /// entries of a sweep.
-fn has_plain_settings(help: &str) -> bool {
-    let marks = ["…", "[sweep]", "a range", "values = "];
-    !marks.iter().any(|mark| help.contains(mark))
+fn is_checkable(help: &str) -> bool {
+    let markers = ["…", "[sweep]", "a range", "values = "];
+    !markers.iter().any(|marker| help.contains(marker))
 }
 
 /// Each `KEY = VALUE` in a help text. The value is the longest text that TOML accepts.
-fn settings_in(mut help: &str) -> Vec<(String, String)> {
+fn extract_settings(mut help: &str) -> Vec<(String, String)> {
     let mut settings = Vec::new();
     while let Some((before, rest)) = help.split_once(" = ") {
         let key = before.rsplit([' ', '`', '(']).next().unwrap();
@@ -80,31 +85,32 @@ fn settings_in(mut help: &str) -> Vec<(String, String)> {
     settings
 }
 
-fn ends_with(path: &[Step], key: &str) -> bool {
-    let mut steps = path.iter().rev();
+fn ends_with(path: &[Segment], key: &str) -> bool {
+    let mut segments = path.iter().rev();
     key.rsplit('.')
         .enumerate()
-        .all(|(from_end, word)| match steps.next() {
-            Some(Step::Key(key)) => *key == word,
-            Some(Step::Name) => from_end > 0,
-            Some(Step::Element) | None => false,
+        .all(|(from_end, word)| match segments.next() {
+            Some(Segment::Key(key)) => *key == word,
+            Some(Segment::Name) => from_end > 0,
+            Some(Segment::Element) | None => false,
         })
 }
 
 /// Whether a scenario with only this value has no other fault than the keys that it lacks.
-fn is_accepted(path: &[Step], value: &str) -> bool {
+fn is_accepted(path: &[Segment], value: &str) -> bool {
     let mut text = value.to_owned();
-    for step in path.iter().rev() {
-        text = match step {
-            Step::Key(key) => format!("{{ {key} = {text} }}"),
-            Step::Name => format!("{{ x = {text} }}"),
-            Step::Element => format!("[{text}]"),
+    for segment in path.iter().rev() {
+        text = match segment {
+            Segment::Key(key) => format!("{{ {key} = {text} }}"),
+            Segment::Name => format!("{{ x = {text} }}"),
+            Segment::Element => format!("[{text}]"),
         };
     }
     let without_braces = &text[1..text.len() - 1];
 
-    let said = lab::try_load(without_braces, "").err().unwrap_or_default();
-    said.lines()
+    let errors = lab::try_load(without_braces, "").err().unwrap_or_default();
+    errors
+        .lines()
         .all(|line| !line.starts_with("error") || line.starts_with("error: missing key"))
 }
 
@@ -114,20 +120,20 @@ fn every_suggested_setting_parses() {
     let schema = fs::read_to_string(root().join("scenarios/scenario.schema.json")).unwrap();
     let schema: Value = serde_json::from_str(&schema).unwrap();
     let mut paths = Vec::new();
-    add_paths(&schema, &schema, &[], &mut paths);
+    collect_paths(&schema, &schema, &[], &mut paths);
 
     let mut settings = BTreeSet::new();
     for (_, text) in ["src", "tests"]
-        .map(|folder| files(folder, &["rs", "txt"]))
+        .map(|dir| files(dir, &["rs", "txt"]))
         .concat()
     {
-        let helps = text
+        let help_lines = text
             .lines()
             .filter_map(|line| line.trim().strip_prefix("= help: "));
         settings.extend(
-            helps
-                .filter(|help| has_plain_settings(help))
-                .flat_map(settings_in),
+            help_lines
+                .filter(|help| is_checkable(help))
+                .flat_map(extract_settings),
         );
     }
     assert!(settings.len() > 50, "{settings:?}");

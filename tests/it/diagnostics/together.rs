@@ -5,13 +5,13 @@ use snapbox::str;
 
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use super::small;
-use crate::edgelag::Folder;
+use super::edit_small;
+use crate::edgelag::TestDir;
 
 /// A misspelt key, an unknown location, an unknown namespace, a missing unit and an unknown metric.
 #[test]
-fn errors_of_all_kinds_are_reported_at_once() {
-    let text = small(&[
+fn reports_all_error_kinds_together() {
+    let text = edit_small(&[
         (
             r#"cache.edge = { ttl = "2s" }"#,
             r#"cache.edge = { tlt = "2s" }"#,
@@ -25,7 +25,7 @@ fn errors_of_all_kinds_are_reported_at_once() {
         ("seed = 7", "require = ['stale_rat < 1%']\nseed = 7"),
     ]);
 
-    let errors = Folder::empty()
+    let errors = TestDir::empty()
         .file("s.toml", text)
         .edgelag("check s.toml")
         .run()
@@ -36,7 +36,7 @@ fn errors_of_all_kinds_are_reported_at_once() {
 
 /// Two choices at once, a choice without its value, and values of the wrong type.
 #[test]
-fn invalid_choices_are_reported_together() {
+fn reports_invalid_choices_together() {
     let namespaces = indoc! {r#"
         [namespace.c]
         replicas = ["FRA"]
@@ -47,9 +47,9 @@ fn invalid_choices_are_reported_together() {
         replication = "stores"
         keys.popularity = 3
     "#};
-    let text = small(&[]) + namespaces;
+    let text = edit_small(&[]) + namespaces;
 
-    let errors = Folder::empty()
+    let errors = TestDir::empty()
         .file("s.toml", text)
         .edgelag("check s.toml")
         .run()
@@ -60,12 +60,12 @@ fn invalid_choices_are_reported_together() {
 
 /// `--set`, a sweep and a variant may all name a namespace or a client that does not exist.
 #[test]
-fn a_misspelt_namespace_in_a_path() {
-    let folder = Folder::with_small();
-    let ran = folder
+fn rejects_misspelled_namespace_in_path() {
+    let dir = TestDir::with_small();
+    let output = dir
         .edgelag("check small.toml --set namespace.vk.cache.edge.ttl=30s --set client.user.at=FRA")
         .run();
-    ran.exits(2).stderr_eq(str![[r#"
+    output.exits(2).stderr_eq(str![[r#"
 error: the scenario has no namespace `vk`
  --> --set:1:11
   |
@@ -85,9 +85,8 @@ error: the scenario has no namespace `vk`
             [variant.b]
         "#},
     ] {
-        let folder = Folder::empty().file("s.toml", small(&[]) + table);
-        folder
-            .edgelag("check s.toml")
+        let dir = TestDir::empty().file("s.toml", edit_small(&[]) + table);
+        dir.edgelag("check s.toml")
             .run()
             .exits(2)
             .add_stderr_to(&mut messages, table);
@@ -98,22 +97,21 @@ error: the scenario has no namespace `vk`
     ));
 
     // Several settings may add a complete client.
-    let added =
+    let overrides =
         "--set client.b.at=FRA --set client.b.namespace=kv --set client.b.arrivals.poisson=1/s";
-    folder
-        .edgelag(&format!("check small.toml {added}"))
+    dir.edgelag(&format!("check small.toml {overrides}"))
         .run()
         .exits(0);
 }
 
 /// Errors in several settings are reported together.
 #[test]
-fn errors_in_several_settings() {
-    let ran = Folder::with_small()
+fn reports_override_errors_together() {
+    let output = TestDir::with_small()
         .edgelag("check small.toml --set seed=[1 --set trials=")
         .run()
         .exits(2);
-    ran.stderr_eq(str![[r#"
+    output.stderr_eq(str![[r#"
 error: unclosed array
  --> --set:1:8
   |
@@ -133,17 +131,17 @@ error: the value is missing
 
 /// The nearest metric, by letters or by a common part; never the list of all metrics.
 #[test]
-fn unknown_metrics_get_the_nearest_name() {
+fn unknown_metric_suggests_closest_match() {
     let mut messages = Transcript::default();
     for metric in ["latnecy", "stale", "read_latency", "xyz"] {
-        let text = format!("require = ['{metric} < 1s']\n{}", small(&[]));
-        let ran = Folder::empty()
+        let text = format!("require = ['{metric} < 1s']\n{}", edit_small(&[]));
+        let output = TestDir::empty()
             .file("s.toml", text)
             .edgelag("check s.toml")
             .run()
             .exits(2)
             .add_stderr_to(&mut messages, metric);
-        assert!(ran.stderr().lines().count() < 10, "{}", ran.stderr());
+        assert!(output.stderr().lines().count() < 10, "{}", output.stderr());
     }
 
     messages.assert_eq(stored(
@@ -153,9 +151,9 @@ fn unknown_metrics_get_the_nearest_name() {
 
 /// The error once said that the key needs quotes.
 #[test]
-fn wildcards_in_keys_are_not_supported() {
-    let folder = Folder::with_small();
-    let errors = folder
+fn rejects_wildcards_in_keys() {
+    let dir = TestDir::with_small();
+    let errors = dir
         .edgelag("check small.toml --set namespace.kv.cache.*.ttl=30s")
         .run()
         .exits(2)

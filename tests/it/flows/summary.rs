@@ -2,8 +2,8 @@
 
 use indoc::indoc;
 
-use crate::edgelag::Folder;
-use crate::summaries::{cell, setup, summary_of};
+use crate::edgelag::TestDir;
+use crate::summaries::{cell, run_summary, setup};
 
 /// A page is cached for T = 600 s, and names assets that are not cached. With visits at the rate
 /// λ = 0.1/s and assets kept for R, each deployment breaks λ²(T − R)² / (2(1 + λT)) of the 360
@@ -50,17 +50,17 @@ steps = [{ write = "db" }, { read = "db", at = "FRA", after = "200ms" }]
 "#;
 
 #[test]
-fn untested_flows_have_not_passed() {
-    let nothing = DEPLOYMENT.replace(r#"keep = "1min""#, r#"requires = "nothing""#);
-    let never = DEPLOYMENT.replace(
+fn unexercised_flows_do_not_pass() {
+    let no_requirement = DEPLOYMENT.replace(r#"keep = "1min""#, r#"requires = "nothing""#);
+    let no_deployments = DEPLOYMENT.replace(
         r#"arrivals.every = "1h""#,
         r#"arrivals.poisson = "0.000001/h""#,
     );
 
-    for (scenario, code) in [(nothing, 2), (never, 3)] {
-        let said = summary_of(&scenario, "--trials 2", 0).to_text(&[]);
-        assert!(!said.contains("Failed flows"), "{said}");
-        Folder::empty()
+    for (scenario, code) in [(no_requirement, 2), (no_deployments, 3)] {
+        let summary = run_summary(&scenario, "--trials 2", 0).to_text(&[]);
+        assert!(!summary.contains("Failed flows"), "{summary}");
+        TestDir::empty()
             .file("s.toml", &scenario)
             .edgelag("run s.toml --trials 2 --require flow_failures<1%")
             .run()
@@ -70,9 +70,9 @@ fn untested_flows_have_not_passed() {
 
 /// Each flow is one write and three reads, of which none begins in another location.
 #[test]
-fn steps_are_operations_but_no_further_users() {
+fn steps_add_operations_but_not_users() {
     let scenario = SIGNUP.replace(r#"at = "FRA", after"#, r#"keys = 3, at = "FRA", after"#);
-    let summary = summary_of(&scenario, "", 0);
+    let summary = run_summary(&scenario, "", 0);
 
     assert!(setup(&summary, "Traffic").starts_with("3 reads/s · 1 write/s · from Washington · "));
     assert_eq!(
@@ -83,7 +83,7 @@ fn steps_are_operations_but_no_further_users() {
 
 /// The lag in a log is log-normal with σ = ln 20 / 2.326, so 0.1% of all flows meet more than
 /// 0.1 s × exp(3.09 σ) = 5.35 s. Such a lag lasts for seconds, and makes all flows fail meanwhile.
-const LOG: &str = r#"
+const LOG_SHIPPING: &str = r#"
 require = ["flow_failures < 0.1%"]
 trials = 5
 warmup = "10s"
@@ -105,19 +105,15 @@ steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
 /// A threshold of 0.1% needs 3,000 episodes of 1 to 6 s each, which are 25 to 150 trials.
 #[test]
 #[ignore = "slow"]
-fn flows_in_one_episode_of_lag_are_not_independent() {
-    let folder = Folder::empty().file("s.toml", LOG);
-    let _ = folder.edgelag("run s.toml -o out -q --set after=30s").run();
-    assert!(
-        folder
-            .text("out/thresholds.csv")
-            .contains("too_few_samples")
-    );
+fn flows_within_lag_episode_are_correlated() {
+    let dir = TestDir::empty().file("s.toml", LOG_SHIPPING);
+    let _ = dir.edgelag("run s.toml -o out -q --set after=30s").run();
+    assert!(dir.text("out/thresholds.csv").contains("too_few_samples"));
 }
 
 /// Workers KV takes one write of a key per second, so many of these changes fail.
 #[test]
-fn a_writer_that_only_fails_does_not_hide_the_readers() {
+fn writer_errors_do_not_hide_reader_failures() {
     let scenario = r#"
 extends = "cards/workers-kv.toml"
 trials = 2
@@ -131,7 +127,7 @@ per_location = true
 arrivals.poisson = "0.5/s"
 steps = [{ read = "kv", key = "index" }, { read = "kv", key = "product", by_version = true, keep = "1h" }]
 "#;
-    let summary = summary_of(scenario, "", 0);
+    let summary = run_summary(scenario, "", 0);
     assert_eq!(
         cell(&summary, "Failed flows of editor", "main cause"),
         "request error"
@@ -141,13 +137,13 @@ steps = [{ read = "kv", key = "index" }, { read = "kv", key = "product", by_vers
 
 #[test]
 #[ignore = "slow"]
-fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
+fn fault_phase_reports_its_own_failure_cause() {
     let fault = indoc! {r#"
         [fault.down]
         what.replica-down.namespaces = ["assets"]
         start = "2h"
         for = "10min""#};
-    let lines = summary_of(&format!("{DEPLOYMENT}{fault}"), "", 0).lines;
+    let lines = run_summary(&format!("{DEPLOYMENT}{fault}"), "", 0).lines;
     assert!(
         lines[1].ends_with("during the fault: 100% (request error)"),
         "{lines:#?}"
@@ -157,7 +153,7 @@ fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
 /// Pages never expire, so flows fail from 50 h on. That time passes before the measurement.
 #[test]
 #[ignore = "slow"]
-fn a_short_run_sees_what_breaks_after_keep() {
+fn short_run_detects_failures_after_retention_ends() {
     let options = "--set ttl=never --set keep=50h --duration 3h --require flow_failures<50%";
-    summary_of(DEPLOYMENT, options, 1);
+    run_summary(DEPLOYMENT, options, 1);
 }

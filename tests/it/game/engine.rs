@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use edgelag_test_support::repository::root;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The scenario behind the maps. The browser tests run it, too.
 const CITIES: &str = "tests/browser/game/cities.toml";
@@ -14,7 +14,7 @@ const CHANGE_MS: i64 = 130_000;
 
 type Row = BTreeMap<String, String>;
 
-fn rows(csv_text: &str) -> Vec<Row> {
+fn parse_rows(csv_text: &str) -> Vec<Row> {
     let mut reader = csv::Reader::from_reader(csv_text.as_bytes());
     reader.deserialize().map(Result::unwrap).collect()
 }
@@ -22,12 +22,12 @@ fn rows(csv_text: &str) -> Vec<Row> {
 /// When each city reads, in milliseconds since the change, starting with its first fetch of the
 /// cat.
 pub(super) fn read_times() -> BTreeMap<String, Vec<i64>> {
-    let folder = Folder::empty();
-    let command = folder.edgelag("history export").arg(root().join(CITIES));
+    let dir = TestDir::empty();
+    let command = dir.edgelag("history export").arg(root().join(CITIES));
     let history = command.run().exits(0).stdout();
 
     let mut times: BTreeMap<String, Vec<i64>> = BTreeMap::new();
-    for row in rows(&history) {
+    for row in parse_rows(&history) {
         // Version 0 is the value before the cat.
         if row["op"] != "read" || row["version"] == "0" {
             continue;

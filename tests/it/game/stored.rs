@@ -7,8 +7,8 @@ use super::engine;
 
 #[test]
 #[ignore = "slow"]
-fn the_page_contains_what_the_engine_gives() {
+fn embedded_data_matches_simulator() {
     let reads = serde_json::to_string(&engine::read_times()).unwrap();
-    let stored = format!("{{\n\"reads\": {reads}\n}}\n");
-    assert_generated("src/teach/pages/catch/stored.json", &stored);
+    let json = format!("{{\n\"reads\": {reads}\n}}\n");
+    assert_generated("src/teach/pages/game/stored.json", &json);
 }

@@ -8,16 +8,16 @@ use std::path::Path;
 use rand::RngExt;
 
 use edgelag_base::Rng;
-use edgelag_fuzz_support::{damage_binary, for_each_seed, one_of};
+use edgelag_fuzz_support::{corrupt_binary, for_each_seed, one_of};
 
-use super::forged::{entries, joined};
-use crate::edgelag::Folder;
+use super::forged::{join_entries, split_entries};
+use crate::edgelag::TestDir;
 
 /// CPU time limit of a command in seconds. Each one reads a few small files and runs a few short
 /// trials.
-const MOST_TIME: u32 = 10;
+const CPU_LIMIT_SECS: u32 = 10;
 /// A file outside the folder that commands must neither read nor change.
-const OUTSIDE: &str = "outside, and secret";
+const CANARY: &str = "outside, and secret";
 
 const SCENARIO: &str = r#"trials = 2
 duration = "1s"
@@ -47,7 +47,7 @@ const COMMANDS: [&str; 5] = [
 ];
 
 /// Commands that write the valid folders.
-const PREPARATIONS: [&str; 3] = [
+const SETUP_COMMANDS: [&str; 3] = [
     "run plan.toml --quiet --out results",
     "run plan.toml --quiet --shard 1/2 --out shares/1",
     "run plan.toml --quiet --shard 2/2 --out shares/2",
@@ -57,7 +57,7 @@ const PREPARATIONS: [&str; 3] = [
 const EXPECTED_ENTRIES: [&str; 5] = ["plan.toml", "secret", "results", "shares", "merged"];
 
 /// The highest exit code that is no crash: `report` has left out damaged trials, and says so.
-const LAST_EXIT_CODE: i32 = 5;
+const MAX_EXIT_CODE: i32 = 5;
 
 /// A file as edgelag wrote it.
 struct ValidFile {
@@ -69,23 +69,23 @@ struct ValidFile {
 impl ValidFile {
     /// Whether a command names the topmost folder of this file.
     fn is_read_by(&self, command: &str) -> bool {
-        let folder = self.name.split('/').next().unwrap_or_default();
-        command.contains(folder)
+        let dir = self.name.split('/').next().unwrap_or_default();
+        command.contains(dir)
     }
 }
 
 fn valid_files() -> Vec<ValidFile> {
-    let folder = Folder::empty().file("plan.toml", SCENARIO);
-    for command in PREPARATIONS {
-        folder.edgelag(command).run().exits(0);
+    let dir = TestDir::empty().file("plan.toml", SCENARIO);
+    for command in SETUP_COMMANDS {
+        dir.edgelag(command).run().exits(0);
     }
 
     let mut files = Vec::new();
-    for subfolder in ["results", "shares/1", "shares/2"] {
-        for name in folder.names(subfolder) {
-            let name = format!("{subfolder}/{name}");
-            if folder.at(&name).is_file() {
-                let bytes = folder.bytes(&name);
+    for subdir in ["results", "shares/1", "shares/2"] {
+        for name in dir.file_names(subdir) {
+            let name = format!("{subdir}/{name}");
+            if dir.join(&name).is_file() {
+                let bytes = dir.bytes(&name);
                 files.push(ValidFile { name, bytes });
             }
         }
@@ -94,66 +94,66 @@ fn valid_files() -> Vec<ValidFile> {
 }
 
 /// Copies the files to a new folder, and damages one or two of those that `command` reads.
-fn damaged_folder(files: &[ValidFile], command: &str, rng: &mut Rng) -> Folder {
-    let read: Vec<&ValidFile> = files
+fn corrupted_dir(files: &[ValidFile], command: &str, rng: &mut Rng) -> TestDir {
+    let inputs: Vec<&ValidFile> = files
         .iter()
         .filter(|file| file.is_read_by(command))
         .collect();
-    let damaged = [&one_of(&read, rng).name, &one_of(&read, rng).name];
+    let targets = [&one_of(&inputs, rng).name, &one_of(&inputs, rng).name];
 
-    let folder = Folder::empty().file("plan.toml", SCENARIO);
+    let dir = TestDir::empty().file("plan.toml", SCENARIO);
     for file in files {
-        let path = folder.at(&file.name);
+        let path = dir.join(&file.name);
         let mut bytes = file.bytes.clone();
-        if damaged.contains(&&file.name) {
-            damage(&path, &mut bytes, rng);
+        if targets.contains(&&file.name) {
+            corrupt(&path, &mut bytes, rng);
         }
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, bytes).unwrap();
     }
-    folder
+    dir
 }
 
 #[test]
 #[ignore = "slow"]
-fn commands_neither_crash_nor_write_outside_a_damaged_folder() {
+fn corrupted_results_cause_no_crashes_or_stray_writes() {
     let files = valid_files();
     for_each_seed(60, |rng| {
         let command = *one_of(&COMMANDS, rng);
-        let folder = damaged_folder(&files, command, rng).file("secret", OUTSIDE);
+        let dir = corrupted_dir(&files, command, rng).file("secret", CANARY);
 
-        let ran = folder.edgelag(command).cpu_limit(MOST_TIME).run();
-        let code = ran.code();
+        let output = dir.edgelag(command).cpu_limit(CPU_LIMIT_SECS).run();
+        let code = output.code();
         assert!(
-            code <= LAST_EXIT_CODE,
+            code <= MAX_EXIT_CODE,
             "`{command}` exited with {code}: {}",
-            ran.stderr()
+            output.stderr()
         );
-        for name in folder.names(".") {
+        for name in dir.file_names(".") {
             assert!(
                 EXPECTED_ENTRIES.contains(&name.as_str()),
                 "`{command}` wrote {name}"
             );
         }
-        assert_eq!(folder.text("secret"), OUTSIDE, "{command}");
+        assert_eq!(dir.text("secret"), CANARY, "{command}");
     });
 }
 
 /// Damages a file, usually in a way that gets past the first checks of its format.
-fn damage(path: &Path, bytes: &mut Vec<u8>, rng: &mut Rng) {
+fn corrupt(path: &Path, bytes: &mut Vec<u8>, rng: &mut Rng) {
     match path.extension().and_then(OsStr::to_str) {
-        Some("edgelag") if rng.random_bool(0.8) => damage_entry(bytes, rng),
-        Some("json") if rng.random_bool(0.8) => damage_json(bytes, rng),
-        _ => damage_binary(bytes, rng),
+        Some("edgelag") if rng.random_bool(0.8) => corrupt_entry(bytes, rng),
+        Some("json") if rng.random_bool(0.8) => corrupt_json(bytes, rng),
+        _ => corrupt_binary(bytes, rng),
     }
 }
 
 /// Changes the content of an entry and corrects its length and checksum, as an attacker would.
-fn damage_entry(bytes: &mut Vec<u8>, rng: &mut Rng) {
-    let mut entries = entries(bytes);
+fn corrupt_entry(bytes: &mut Vec<u8>, rng: &mut Rng) {
+    let mut entries = split_entries(bytes);
     let index = rng.random_range(0..entries.len());
-    damage_binary(&mut entries[index], rng);
-    *bytes = joined(&entries);
+    corrupt_binary(&mut entries[index], rng);
+    *bytes = join_entries(&entries);
 }
 
 const JSON_VALUES: [&str; 12] = [
@@ -172,7 +172,7 @@ const JSON_VALUES: [&str; 12] = [
 ];
 
 /// Replaces a value. edgelag writes each on a line of its own.
-fn damage_json(bytes: &mut Vec<u8>, rng: &mut Rng) {
+fn corrupt_json(bytes: &mut Vec<u8>, rng: &mut Rng) {
     let mut text = String::from_utf8_lossy(bytes).into_owned();
     let starts: Vec<usize> = text
         .match_indices(": ")

@@ -31,7 +31,7 @@ fn run(parts: &[&str], options: &str) -> Run {
 
 /// Every write fails until the promotion, and the phase can be up to a quarter longer than that.
 #[test]
-fn time_after_a_permanent_fault_does_not_dilute_its_failover() {
+fn trial_length_does_not_dilute_permanent_fault_failover() {
     let fault = "fault.crash = { what.replica-down.at = 'IAD', start = '60s' }";
     for options in ["", "--duration 10min"] {
         run(&[PRIMARY, fault], options).assert_within("", "write.error_rate", 0.75..=1.0);
@@ -40,11 +40,11 @@ fn time_after_a_permanent_fault_does_not_dilute_its_failover() {
 
 /// In each case, a longer trial would show more damage.
 #[test]
-fn damage_that_outlasts_the_trial_is_a_lower_bound() {
+fn damage_outlasting_trial_is_lower_bound() {
     let errors =
         "fault.f = { what.store-errors = { namespaces = ['db'], share = '4%' }, start = '60s' }";
     let split_brain = "fault.f = { what.partition.at = ['IAD'], start = '60s' }";
-    let random = "fault.f = { what.replica-down.at = 'IAD', rate = '20/h', for = '30s' }";
+    let random_crashes = "fault.f = { what.replica-down.at = 'IAD', rate = '20/h', for = '30s' }";
     let peak = "peak.blip = { factor = 1.1, start = '60s', for = '5s' }";
     let later_peak = &peak.replace("60s", "100s");
 
@@ -55,7 +55,7 @@ fn damage_that_outlasts_the_trial_is_a_lower_bound() {
         (&[STORE, CRASH], "--duration 70s", "read.longest_outage"),
         (&[STORE, CRASH], "--duration 70s", "read.failed_requests"),
         (
-            &[STORE, random, peak],
+            &[STORE, random_crashes, peak],
             "--duration 10min",
             "read.longest_outage",
         ),
@@ -67,7 +67,7 @@ fn damage_that_outlasts_the_trial_is_a_lower_bound() {
 
 /// Demand rises from 80% to 240% of capacity, although the short queue keeps latency under 1 s.
 #[test]
-fn a_permanent_slowdown_can_overload_the_servers() {
+fn permanent_slowdown_can_overload_servers() {
     let fault = "fault.f = { what.site-slow = { at = 'IAD', factor = 3 }, start = '60s' }";
     let run = run(&[SERVER, fault], "--set queue=20 --require read.p99<1s");
     assert!(run.line("overload").starts_with("FAIL"));
@@ -75,7 +75,7 @@ fn a_permanent_slowdown_can_overload_the_servers() {
 
 /// 180 reads per second at 10 ms each are 180% of capacity.
 #[test]
-fn a_closed_loop_client_does_not_hide_an_overload() {
+fn closed_loop_client_does_not_hide_overload() {
     let cron = "client.cron = { at = 'IAD', arrivals.closed = { clients = 1, think = '10s' } }";
     let run = run(&[SERVER, cron], "--set queue=20 --set app.reads=180/s");
     run.assert_within("", "utilization", 1.75..=1.85);
@@ -84,7 +84,7 @@ fn a_closed_loop_client_does_not_hide_an_overload() {
 
 /// The only replica is down for 60 s.
 #[test]
-fn blocked_clients_are_down_until_their_response_arrives() {
+fn outage_lasts_until_blocked_clients_get_response() {
     let store = "namespace.db = { keys = 10, replicas = ['IAD'], timeout = '2min' }";
     let clients = "client.app = { at = 'IAD', arrivals.closed = { clients = 5, think = '100ms' } }";
     run(&[store, clients, CRASH], "--trials 10").assert_within(
@@ -96,7 +96,7 @@ fn blocked_clients_are_down_until_their_response_arrives() {
 
 /// The slowdown lasts 60 s.
 #[test]
-fn requests_that_are_always_slow_stall_only_if_they_get_much_slower() {
+fn slow_baseline_does_not_count_as_outage() {
     let store = "namespace.db = { keys = 10, replicas = ['IAD'], service = '1200ms' }";
     let clients = "client.app = { at = 'IAD', reads = '20/s', timeout = '100s' }";
     let fault = "fault.f = { what.site-slow = { at = 'IAD', factor = 30 }, for = '60s' }";
@@ -110,7 +110,7 @@ fn requests_that_are_always_slow_stall_only_if_they_get_much_slower() {
 /// The peak queues up 60 × 60 reads, which drain at 20 per second. Waits exceed one second for all
 /// but the first 2 and the last 5 of those 240 seconds.
 #[test]
-fn a_harmless_peak_does_not_split_an_outage() {
+fn harmless_peak_does_not_split_outage() {
     let sale = "peak.sale = { factor = 2, start = '60s', for = '60s' }";
     let blip = "peak.blip = { factor = 1.01, start = '170s', for = '5s' }";
     let run = run(&[SERVER, sale, blip], "--duration 10min");
@@ -120,21 +120,21 @@ fn a_harmless_peak_does_not_split_an_outage() {
 
 /// The failover loses two seconds of writes.
 #[test]
-fn a_harmless_peak_does_not_split_a_loss() {
+fn harmless_peak_does_not_split_lost_writes() {
     let blip = "peak.blip = { factor = 1.01, start = '50s', for = '9s' }";
     run(&[PRIMARY, CRASH, blip], "").assert_within("", "lost_writes", 32.0..=50.0);
 }
 
 /// The old primary needs only its 2 s of lag to catch up.
 #[test]
-fn a_failover_recovers_although_reads_now_go_to_a_backup() {
+fn failover_recovers_with_reads_on_backup() {
     run(&[PRIMARY, CRASH], "--duration 10min").assert_within("", "recovery", 0.0..=10.0);
 }
 
 /// Misses start at 250 per second and fall by 5 each second, so a third of the reads are rejected
 /// until the server keeps up.
 #[test]
-fn the_slow_refill_of_a_cache_does_not_dilute_its_cold_start() {
+fn slow_cache_refill_does_not_dilute_cold_start() {
     for duration in ["4min", "30min"] {
         let options = format!(
             "--set queue=20 --set reads=250/s --set cache.edge.ttl=5min --duration {duration}"
@@ -148,7 +148,7 @@ fn the_slow_refill_of_a_cache_does_not_dilute_its_cold_start() {
 }
 
 #[test]
-fn the_summary_mentions_a_shorter_outage_at_other_locations() {
+fn summary_mentions_shorter_outage_elsewhere() {
     let fault = "fault.f = { what.site-down.at = 'IAD', start = '60s', for = '2min' }";
     let run = run(&[PRIMARY, fault], "--set app.at=['IAD','FRA']");
     // Promotion takes 30 s, and the clients need another second to find the new primary.
@@ -157,14 +157,14 @@ fn the_summary_mentions_a_shorter_outage_at_other_locations() {
 
 /// As without the other incident, a third of the reads are rejected until the server keeps up.
 #[test]
-fn a_long_incident_does_not_dilute_a_cold_start() {
-    for other in [
+fn long_incident_does_not_dilute_cold_start() {
+    for incident in [
         "peak.blip = { factor = 1.01, start = '0s', for = '10min' }",
         "peak.blip = { factor = 1.01, start = '2s', for = '10min' }",
         "fault.f = { what.site-slow = { at = 'IAD', factor = 1.01 }, start = '0.1s', for = '400s' }",
     ] {
         let options = "--set queue=20 --set reads=250/s --set cache.edge.ttl=5min";
-        run(&[SERVER, "start = 'cold'", other], options).assert_within(
+        run(&[SERVER, "start = 'cold'", incident], options).assert_within(
             "",
             "read.error_rate",
             0.23..=0.35,
@@ -174,10 +174,11 @@ fn a_long_incident_does_not_dilute_a_cold_start() {
 
 /// Each outage lasts 60 s, in which 55 reads per second fail.
 #[test]
-fn a_long_peak_does_not_add_up_separate_outages() {
-    let again = "fault.again = { what.replica-down.at = 'IAD', start = '200s', for = '60s' }";
+fn long_peak_does_not_merge_separate_outages() {
+    let second_crash =
+        "fault.again = { what.replica-down.at = 'IAD', start = '200s', for = '60s' }";
     let sale = "peak.sale = { factor = 1.1, start = '50s', for = '300s' }";
-    let run = run(&[STORE, CRASH, again, sale], "");
+    let run = run(&[STORE, CRASH, second_crash, sale], "");
     run.assert_within("", "read.longest_outage", 59.0..=62.0);
     run.assert_within("", "read.failed_requests", 3_150.0..=3_450.0);
 }
@@ -185,7 +186,7 @@ fn a_long_peak_does_not_add_up_separate_outages() {
 /// At half speed, 30 × 60 reads queue up, which then drain at 20 per second. Waits exceed one
 /// second for all but the first 2 and the last 5 of those 150 seconds.
 #[test]
-fn a_peak_does_not_hide_a_slow_recovery() {
+fn peak_does_not_hide_slow_recovery() {
     let fault =
         "fault.f = { what.site-slow = { at = 'IAD', factor = 2 }, start = '60s', for = '60s' }";
     for (start, length) in [(50, 110), (50, 400), (125, 5), (125, 400)] {
@@ -199,7 +200,7 @@ fn a_peak_does_not_hide_a_slow_recovery() {
 
 /// Misses decay as e^(−t / 20 s) toward a long-run ratio of 20 / 320, which takes about 55 s.
 #[test]
-fn expiry_waves_do_not_change_the_recovery_from_a_cold_start() {
+fn expiry_waves_do_not_affect_cold_start_recovery() {
     for duration in ["10min", "13min", "30min"] {
         let options = format!(
             "--set service=1ms --set reads=250/s --set cache.edge.ttl=5min --duration {duration}"
@@ -211,26 +212,26 @@ fn expiry_waves_do_not_change_the_recovery_from_a_cold_start() {
 /// Writes reach Frankfurt after 2.05 s. The old primary returns with an empty disk, which has no
 /// bearing on how fast earlier writes spread.
 #[test]
-fn a_lost_disk_does_not_make_earlier_writes_stale_in_hindsight() {
+fn disk_loss_does_not_inflate_earlier_staleness() {
     let fault = "fault.f = { what.replica-down = { at = 'IAD', disk = 'lost' }, start = '200s', for = '60s' }";
     let run = run(
         &[PRIMARY, fault],
         "--set app.at=['IAD','FRA'] --set fan_out=per-key",
     );
 
-    let rows = run.folder.table("out/summary.csv");
+    let rows = run.dir.table("out/summary.csv");
     let before = rows
         .iter()
         .filter(|row| row["phase"] == "before" && row["metric"] == "staleness");
-    let longest = before
+    let max_staleness = before
         .map(|row| row["value"].parse().unwrap())
         .fold(0.0, f64::max);
-    assert!((2.0..2.2).contains(&longest), "{}", run.text());
+    assert!((2.0..2.2).contains(&max_staleness), "{}", run.text());
 }
 
 /// The backup misses 20 × 60 writes, and copies 30 per second.
 #[test]
-fn a_peak_does_not_hide_a_slow_catch_up() {
+fn peak_does_not_hide_slow_catch_up() {
     let store = "
         trials = 4
         client.writers = { at = 'IAD', writes = '20/s' }
@@ -251,19 +252,19 @@ fn a_peak_does_not_hide_a_slow_catch_up() {
 
 /// The backlog of the slowdown drains from 120 s to 210 s, wherever the other fault lies.
 #[test]
-fn a_harmless_fault_does_not_hide_a_slow_recovery() {
+fn harmless_fault_does_not_hide_slow_recovery() {
     let fault =
         "fault.f = { what.site-slow = { at = 'IAD', factor = 2 }, start = '60s', for = '60s' }";
     for start in [50, 60, 100, 120] {
         for end in [130, 200, 400] {
             let length = end - start;
-            let harmless = format!(
+            let harmless_fault = format!(
                 "fault.harmless.what.site-slow = {{ at = 'IAD', added = '1us' }}
                  fault.harmless.start = '{start}s'
                  fault.harmless.for = '{length}s'"
             );
             let run = run(
-                &[SERVER, fault, &harmless],
+                &[SERVER, fault, &harmless_fault],
                 "--duration 10min --require recovery<85s",
             );
             run.assert_within("", "recovery", 75.0..=105.0);
@@ -274,19 +275,19 @@ fn a_harmless_fault_does_not_hide_a_slow_recovery() {
 
 /// Errors stop as soon as the longer outage ends.
 #[test]
-fn an_ongoing_outage_is_not_a_slow_recovery() {
+fn ongoing_outage_is_not_slow_recovery() {
     for start in [50, 60, 100] {
-        let longer = format!(
+        let longer_outage = format!(
             "fault.longer = {{ what.store-errors.namespaces = ['db'], start = '{start}s', for = '3min' }}"
         );
-        let run = run(&[STORE, CRASH, &longer], "--require recovery<10s");
+        let run = run(&[STORE, CRASH, &longer_outage], "--require recovery<10s");
         assert_eq!(run.exit_code, 0, "{}", run.text());
     }
 }
 
 /// The backlog is gone at 210 s, long before the errors start.
 #[test]
-fn later_faults_do_not_hide_a_slow_recovery() {
+fn later_faults_do_not_hide_slow_recovery() {
     let faults = "
         fault.f = { what.site-slow = { at = 'IAD', factor = 2 }, start = '60s', for = '60s' }
         fault.a = { what.site-slow = { at = 'IAD', added = '1us' }, start = '100s', for = '300s' }
@@ -300,8 +301,12 @@ fn later_faults_do_not_hide_a_slow_recovery() {
 
 /// The crash causes the errors until 90 s, and recovery from it takes only the 2 s of lag.
 #[test]
-fn a_failover_is_not_the_recovery_from_a_harmless_fault() {
-    let harmless =
+fn failover_is_not_attributed_to_harmless_fault() {
+    let harmless_fault =
         "fault.f = { what.site-slow = { at = 'IAD', added = '1us' }, start = '50s', for = '12s' }";
-    run(&[PRIMARY, CRASH, harmless], "--duration 10min").assert_within("", "recovery", 0.0..=10.0);
+    run(&[PRIMARY, CRASH, harmless_fault], "--duration 10min").assert_within(
+        "",
+        "recovery",
+        0.0..=10.0,
+    );
 }

@@ -5,7 +5,7 @@ use rand::seq::IndexedRandom;
 use serde_json::Value;
 
 use edgelag_base::RngStream;
-use edgelag_model::case::{Coverage, MetricKey, MetricName};
+use edgelag_model::case::{MetricKey, MetricName, TimeCoverage};
 use edgelag_report::amount;
 use edgelag_report::text::format::capitalized;
 use edgelag_report::text::numbers::precise;
@@ -30,12 +30,12 @@ const INCIDENTS: [&str; 7] = [
 ];
 
 /// Draws a scenario whose incident starts after `lead` seconds of a trial that lasts `duration`.
-fn draw_scenario(seed: u32, lead: u32, duration: u32) -> String {
+fn random_scenario(seed: u32, starts_at: u32, duration: u32) -> String {
     let mut rng = RngStream::for_trial(90, seed).rng();
     let mut pick = |options: &[&'static str]| *options.choose(&mut rng).unwrap();
 
-    let incident =
-        INCIDENTS[seed as usize % INCIDENTS.len()].replace("START", &format!("start = '{lead}s'"));
+    let incident = INCIDENTS[seed as usize % INCIDENTS.len()]
+        .replace("START", &format!("start = '{starts_at}s'"));
     let cache = if incident.contains("cold") {
         "{ edge.ttl = '5s' }"
     } else {
@@ -68,7 +68,7 @@ fn draw_scenario(seed: u32, lead: u32, duration: u32) -> String {
     "}
 }
 
-fn key(entry: &Value) -> MetricKey {
+fn metric_key(entry: &Value) -> MetricKey {
     MetricKey::all()
         .find(|key| entry["metric"] == key.to_string())
         .unwrap()
@@ -77,7 +77,7 @@ fn key(entry: &Value) -> MetricKey {
 /// Returns the value and the width of its interval. Observed maxima and lower bounds have neither,
 /// because they rightly grow with the trial.
 fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
-    if key(entry).is_maximum() {
+    if metric_key(entry).is_maximum() {
         return None;
     }
     Some((
@@ -90,11 +90,11 @@ fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
 /// of both intervals, and can also move a detected phase boundary by one step of 25%.
 #[test]
 #[ignore = "slow"]
-fn before_release_calm_time_changes_no_reported_value() {
-    let (mut compared, mut changed) = (0, Vec::new());
+fn before_release_extra_steady_state_does_not_change_metrics() {
+    let (mut comparisons, mut mismatches) = (0, Vec::new());
     for seed in 0..28 {
-        let short = Run::new(&draw_scenario(seed, 40, 150), "");
-        let long = Run::new(&draw_scenario(seed, 170, 450), "");
+        let short = Run::new(&random_scenario(seed, 40, 150), "");
+        let long = Run::new(&random_scenario(seed, 170, 450), "");
 
         for entry in short.list("metrics") {
             let other = long
@@ -109,29 +109,29 @@ fn before_release_calm_time_changes_no_reported_value() {
 
             // Cold starts and permanent faults have no scheduled end.
             let is_detected = entry["phase"] == "recovery"
-                || (entry["phase"] == "during" && !draw_scenario(seed, 0, 0).contains("for ="));
+                || (entry["phase"] == "during" && !random_scenario(seed, 0, 0).contains("for ="));
             let step = if is_detected { 0.25 } else { 1e-9 };
-            compared += 1;
+            comparisons += 1;
             if (a - b).abs() > a_width + b_width + step * a.max(b) {
-                changed.push(format!("seed {seed}: {entry} became {b}"));
+                mismatches.push(format!("seed {seed}: {entry} became {b}"));
             }
         }
     }
 
-    assert!(changed.is_empty(), "{}", changed.join("\n"));
-    assert!(compared > 500, "only {compared} values");
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
+    assert!(comparisons > 500, "only {comparisons} values");
 }
 
 /// A peak of 0.1% changes nothing but the phases. Wherever it starts and ends, it must not hide any
 /// errors, nor change an incident's totals. The allowance for chance is the same as above.
 #[test]
 #[ignore = "slow"]
-fn before_release_a_harmless_peak_changes_no_damage() {
+fn before_release_harmless_peak_does_not_change_damage() {
     const PEAKS: [(u32, u32); 5] = [(0, 140), (30, 100), (42, 90), (2, 43), (45, 2)];
 
-    let (mut compared, mut changed) = (0, Vec::new());
+    let (mut comparisons, mut mismatches) = (0, Vec::new());
     for seed in 0..28 {
-        let scenario = draw_scenario(seed, 40, 180);
+        let scenario = random_scenario(seed, 40, 180);
         // Overlapping peaks are rejected.
         if scenario.contains("peak.") {
             continue;
@@ -140,15 +140,15 @@ fn before_release_a_harmless_peak_changes_no_damage() {
         let (start, length) = PEAKS[seed as usize % PEAKS.len()];
         let peak =
             format!("peak.blip = {{ factor = 1.001, start = '{start}s', for = '{length}s' }}");
-        let alone = Run::new(&scenario, "");
-        let overlapped = Run::new(&format!("{peak}\n{scenario}"), "");
+        let baseline = Run::new(&scenario, "");
+        let with_peak = Run::new(&format!("{peak}\n{scenario}"), "");
 
-        for entry in alone.list("metrics") {
-            let is_total = key(entry).coverage() == Coverage::Incident;
-            if !is_total && key(entry).name != MetricName::ErrorRate {
+        for entry in baseline.list("metrics") {
+            let is_total = metric_key(entry).coverage() == TimeCoverage::Incident;
+            if !is_total && metric_key(entry).name != MetricName::ErrorRate {
                 continue;
             }
-            let other = overlapped.metric("", entry["metric"].as_str().unwrap());
+            let other = with_peak.metric("", entry["metric"].as_str().unwrap());
             let Some(((a, a_width), (b, b_width))) =
                 value_and_width(entry).zip(value_and_width(other))
             else {
@@ -157,24 +157,24 @@ fn before_release_a_harmless_peak_changes_no_damage() {
 
             // A short peak is a phase too, and can single out the worst seconds of a fault.
             let change = if is_total { (a - b).abs() } else { a - b };
-            compared += 1;
+            comparisons += 1;
             if change > a_width + b_width + 0.25 * a.max(b) {
-                changed.push(format!("seed {seed}: {entry} became {b}"));
+                mismatches.push(format!("seed {seed}: {entry} became {b}"));
             }
         }
     }
 
-    assert!(changed.is_empty(), "{}", changed.join("\n"));
-    assert!(compared > 150, "only {compared} values");
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
+    assert!(comparisons > 150, "only {comparisons} values");
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_metric_has_one_value_in_every_output() {
+fn metric_values_agree_across_outputs() {
     for seed in 0..21 {
         let metrics = "utilization,stale_rate,origin_requests,cost";
         let run = Run::new(
-            &draw_scenario(seed, 40, 150),
+            &random_scenario(seed, 40, 150),
             "--require utilization<10% --require stale_rate<0.0123% \
              --require origin_requests<1/s --require cost<1USD",
         );
@@ -193,12 +193,12 @@ fn a_metric_has_one_value_in_every_output() {
 }
 
 fn assert_in_csv(run: &Run, entry: &Value) {
-    let rows = run.folder.table("out/summary.csv");
-    let matching = rows.iter().filter(|row| {
-        key(entry).names() == [&row["op"], &row["metric"], &row["stat"]]
-            && (row["location"] == "*" || key(entry).is_of_sites())
+    let rows = run.dir.table("out/summary.csv");
+    let metric_rows = rows.iter().filter(|row| {
+        metric_key(entry).names() == [&row["op"], &row["metric"], &row["stat"]]
+            && (row["location"] == "*" || metric_key(entry).is_server_metric())
     });
-    let worst = matching
+    let worst = metric_rows
         .map(|row| row["value"].parse().unwrap())
         .fold(0.0, f64::max);
     assert!(
@@ -208,18 +208,19 @@ fn assert_in_csv(run: &Run, entry: &Value) {
 }
 
 fn assert_in_summary_and_tiles(run: &Run, entry: &Value) {
-    let key = key(entry);
+    let key = metric_key(entry);
     let value = entry["value"].as_f64().unwrap();
     let label = capitalized(&key.label());
 
     let mut rows = run.summary.tables.iter().flat_map(|table| &table.rows);
-    let shown = &rows
+    let cell_text = &rows
         .find(|row| row.mark.is_some() && row.name.starts_with(&label))
         .unwrap()
         .cells[0]
         .text;
     // A value next to its limit gets more digits.
-    let is_rounded_value = *shown == amount(key, value) || *shown == precise(key.unit(), value);
+    let is_rounded_value =
+        *cell_text == amount(key, value) || *cell_text == precise(key.unit(), value);
     assert!(is_rounded_value || value == 0.0, "{entry}\n{}", run.text());
 
     for line in run
@@ -228,10 +229,10 @@ fn assert_in_summary_and_tiles(run: &Run, entry: &Value) {
         .iter()
         .filter(|line| line.starts_with(&format!("FAIL: {}", key.label())))
     {
-        assert!(line.contains(shown), "{}", run.text());
+        assert!(line.contains(cell_text), "{}", run.text());
     }
 
-    let manifest = run.folder.json("out/run.json");
+    let manifest = run.dir.json("out/run.json");
     let mut tiles = manifest["illustrations"]["tiles"]
         .as_array()
         .unwrap()
@@ -239,12 +240,12 @@ fn assert_in_summary_and_tiles(run: &Run, entry: &Value) {
     let tile = tiles
         .find(|tile| tile["label"].as_str().unwrap().starts_with(&label))
         .unwrap();
-    assert_eq!(tile["value"]["text"], *shown);
+    assert_eq!(tile["value"]["text"], *cell_text);
 }
 
 fn assert_load_chart_peaks_at(run: &Run, utilization: f64) {
     let points = run
-        .folder
+        .dir
         .table("out/timeline.csv")
         .into_iter()
         .filter(|row| row["metric"] == "utilization");

@@ -33,35 +33,35 @@ fn published_cards_are_current() {
 ///
 /// Names of metrics may continue in the next line; a rule ends each row. A table ends with its
 /// notes, whose further lines are indented.
-fn note_of_first_row(lines: &[&str]) -> String {
+fn first_row_footnote(lines: &[&str]) -> String {
     let row_end = lines.iter().position(|line| line.starts_with('─'));
     let row = lines[..row_end.unwrap_or(lines.len())].join(" ");
     let (_, rest) = row.split_once(" [").expect("it has a note");
     let (number, _) = rest.split_once(']').unwrap();
 
-    let mut from_note = lines
+    let mut footnote_lines = lines
         .iter()
         .skip_while(|line| !line.starts_with(&format!("[{number}] ")));
-    let mut note = (*from_note.next().expect("the note exists")).to_owned();
-    for line in from_note.take_while(|line| line.starts_with("    ")) {
-        note.push(' ');
-        note.push_str(line.trim());
+    let mut footnote = (*footnote_lines.next().expect("the note exists")).to_owned();
+    for line in footnote_lines.take_while(|line| line.starts_with("    ")) {
+        footnote.push(' ');
+        footnote.push_str(line.trim());
     }
-    note
+    footnote
 }
 
 /// On the published cards, each value that deviates by more than 20% has a note with a reason,
 /// after the semicolon.
 #[test]
-fn each_large_deviation_has_a_reason() {
+fn large_deviations_are_explained() {
     let cards = published_cards();
     let lines: Vec<&str> = cards.lines().collect();
 
     let mut deviations = 0;
-    for (at, line) in lines.iter().enumerate() {
+    for (index, line) in lines.iter().enumerate() {
         if line.contains("  ! ") {
-            let note = note_of_first_row(&lines[at..]);
-            assert!(note.contains("; "), "{line}\n{note}");
+            let footnote = first_row_footnote(&lines[index..]);
+            assert!(footnote.contains("; "), "{line}\n{footnote}");
             deviations += 1;
         }
     }

@@ -2,12 +2,12 @@
 
 use edgelag_scenario::presets;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 const OUTAGE: &str = "start = '30s', for = '60s'";
 
 /// Returns a scenario with 1,000 keys, and 10 reads and writes per second from one location.
-fn app(store: &str, location: &str) -> String {
+fn app_scenario(store: &str, location: &str) -> String {
     format!(
         "namespace.kv = {{ keys = 1000, {store} }}\n\
          client.app = {{ at = '{location}', reads = '10/s', writes = '10/s' }}\n"
@@ -16,14 +16,14 @@ fn app(store: &str, location: &str) -> String {
 
 #[track_caller]
 fn assert_passes(scenario: &str, flags: &str, thresholds: &[&str]) {
-    let folder = Folder::empty().file("app.toml", format!("require = {thresholds:?}\n{scenario}"));
-    let run = folder.edgelag(&format!("run app.toml {flags}")).run();
+    let dir = TestDir::empty().file("app.toml", format!("require = {thresholds:?}\n{scenario}"));
+    let run = dir.edgelag(&format!("run app.toml {flags}")).run();
     assert_eq!(run.code(), 0, "{}{}", run.stdout(), run.stderr());
 }
 
 /// The nodes are 1.55 ms apart, so a read races the replication of the write before it.
 #[test]
-fn a_client_is_in_one_zone() {
+fn client_stays_in_one_zone() {
     let scenario = "
         namespace.kv = { keys = 100_000, replicas = { FRA = 2 }, replication.primary-backup.read_from = 'random-backup' }
         client.app = { at = 'FRA', arrivals.poisson = '5/s', steps = [{ write = 'kv' }, { read = 'kv' }] }";
@@ -33,7 +33,7 @@ fn a_client_is_in_one_zone() {
 /// Microsoft's rule is two round trips plus 10 ms at p99.
 #[test]
 fn strong_cosmos_writes_take_two_round_trips() {
-    let scenario = app("system = 'cosmos-strong'", "FRA");
+    let scenario = app_scenario("system = 'cosmos-strong'", "FRA");
     for rtt in [20, 150] {
         let flags = format!("--regions FRA,AMS --set network.rtt.constant={rtt}ms");
         let at_least = format!("write.p99 > {}ms", 2 * rtt + 5);
@@ -57,24 +57,23 @@ fn strong_dynamodb_reads_cost_twice_as_much() {
 }
 
 #[test]
-fn the_preferred_leader_returns_without_errors() {
+fn preferred_leader_fails_back_without_errors() {
     for preset in [
         "spanner",
         "cockroachdb",
         "cockroachdb-global",
         "dynamodb-mrsc",
     ] {
-        let scenario = app(
+        let scenario = app_scenario(
             &format!("system = '{preset}', replicas = ['IAD', 'SJC', 'FRA']"),
             "IAD",
         ) + &format!("fault.outage = {{ what.replica-down.at = 'IAD', {OUTAGE} }}");
-        let folder = Folder::empty().file("app.toml", scenario);
-        folder
-            .edgelag("run app.toml --duration 10min --trials 2 -o out")
+        let dir = TestDir::empty().file("app.toml", scenario);
+        dir.edgelag("run app.toml --duration 10min --trials 2 -o out")
             .run()
             .exits(0);
 
-        let rows = folder.table("out/summary.csv");
+        let rows = dir.table("out/summary.csv");
         let values = |metric: &str, stat: &str, phases: &[&str]| -> Vec<f64> {
             rows.iter()
                 .filter(|row| {
@@ -98,12 +97,12 @@ fn the_preferred_leader_returns_without_errors() {
 #[test]
 fn fitted_delays_apply_to_any_workload() {
     assert_passes(
-        &app("system = 'redis-replicas'", "IAD"),
+        &app_scenario("system = 'redis-replicas'", "IAD"),
         "",
         &["read.p50 > 0.38ms", "read.p50 < 0.5ms"],
     );
     assert_passes(
-        &app("system = 'vercel-edge-config'", "FRA"),
+        &app_scenario("system = 'vercel-edge-config'", "FRA"),
         "--set keys=50",
         &["read.p99 > 12ms"],
     );
@@ -112,7 +111,7 @@ fn fitted_delays_apply_to_any_workload() {
 /// Each key gets 0.01 writes/s. A lone replica lacks its own write for the 0.11 s trip back. One
 /// that writes once a second also lacks other writes for about 1 s, instead of half the interval.
 #[test]
-fn an_embedded_replica_syncs_when_it_writes() {
+fn embedded_replica_syncs_on_write() {
     let scenario = "
         namespace.kv = { keys = 100, system = 'turso-embedded' }
         client.app = { at = 'SYD', reads = '50/s', writes = '1/s' }\n";
@@ -125,7 +124,7 @@ fn an_embedded_replica_syncs_when_it_writes() {
 /// An isolated primary keeps acknowledging 10 writes/s until it steps down after 8.5 s.
 #[test]
 fn mongodb_trades_durability_and_freshness_for_speed() {
-    let scenario = app(
+    let scenario = app_scenario(
         "system = 'mongodb-majority', replicas = ['IAD', 'SJC', 'FRA']",
         "IAD",
     );
@@ -166,15 +165,15 @@ fn zookeeper_matches_its_measured_stale_rates() {
 
 /// Two vCPUs commit about 1,100 writes/s, so the first rate is busy and the second an overload.
 #[test]
-fn a_busy_queue_needs_the_users_own_capacity() {
-    let scenario = app("system = 'postgres-async'", "IAD");
-    let folder = Folder::empty().file("app.toml", &scenario);
+fn busy_queue_requires_explicit_capacity() {
+    let scenario = app_scenario("system = 'postgres-async'", "IAD");
+    let dir = TestDir::empty().file("app.toml", &scenario);
     for rate in [800, 2000] {
         let flags = format!("--duration 20s --trials 3 --set client.app.writes={rate}/s");
-        let summary = folder
+        let summary = dir
             .edgelag(&format!("run app.toml --require write.p99<1s {flags}"))
             .run()
-            .sentences();
+            .unwrapped_stdout();
         assert!(
             summary.contains("INCONCLUSIVE") && summary.contains("`concurrency`"),
             "{summary}"
@@ -189,12 +188,12 @@ fn a_busy_queue_needs_the_users_own_capacity() {
 }
 
 #[test]
-fn every_preset_accepts_other_replicas() {
+fn every_preset_accepts_custom_replicas() {
     let layouts = "[['LHR'], ['LHR', 'SYD'], ['LHR', 'SYD', 'GRU'], { LHR = 1 }, { LHR = 5 }, { LHR = 3, SYD = 2 }]";
     for preset in presets() {
-        let scenario = app(&format!("system = '{}'", preset.name), "LHR")
+        let scenario = app_scenario(&format!("system = '{}'", preset.name), "LHR")
             + &format!("sweep.replicas = {layouts}");
-        Folder::empty()
+        TestDir::empty()
             .file("app.toml", scenario)
             .edgelag("check app.toml")
             .run()
@@ -203,7 +202,7 @@ fn every_preset_accepts_other_replicas() {
 }
 
 #[test]
-fn replicas_and_regions_give_the_same_results() {
+fn replicas_and_regions_are_equivalent() {
     for preset in [
         "spanner",
         "cassandra-one",
@@ -211,10 +210,13 @@ fn replicas_and_regions_give_the_same_results() {
         "dynamodb-mrsc",
         "mongodb-majority",
     ] {
-        let folder = Folder::empty().file("app.toml", app(&format!("system = '{preset}'"), "LHR"));
+        let dir = TestDir::empty().file(
+            "app.toml",
+            app_scenario(&format!("system = '{preset}'"), "LHR"),
+        );
         let estimates = |flags: &str| {
             let command = format!("run app.toml --trials 2 --duration 20s --format json {flags}");
-            folder.edgelag(&command).run().exits(0).json()["estimates"].clone()
+            dir.edgelag(&command).run().exits(0).json()["estimates"].clone()
         };
         assert_eq!(
             estimates("--regions LHR,SYD,GRU"),
@@ -225,15 +227,15 @@ fn replicas_and_regions_give_the_same_results() {
 }
 
 #[test]
-fn a_conflict_with_a_preset_points_at_the_users_line() {
+fn preset_conflict_points_at_user_line() {
     for store in [
         "system = 'zookeeper', replication.consensus.reads = 'log'",
         "system = 'yugabytedb-follower', replication.consensus.election_timeout = '1s'",
         "system = 'cassandra-local-quorum', replicas = { LHR = 3, SYD = 5 }",
         "system = 'dynamodb', conflicts = 'siblings'",
     ] {
-        let folder = Folder::empty().file("app.toml", app(store, "LHR"));
-        let errors = folder.edgelag("check app.toml").run().stderr();
+        let dir = TestDir::empty().file("app.toml", app_scenario(store, "LHR"));
+        let errors = dir.edgelag("check app.toml").run().stderr();
         assert!(
             errors.contains("app.toml:1") && !errors.contains("preset:"),
             "{errors}"
@@ -242,10 +244,10 @@ fn a_conflict_with_a_preset_points_at_the_users_line() {
 }
 
 #[test]
-fn a_busy_assumed_queue_never_wins() {
-    let folder = Folder::empty().file("app.toml", app("system = 'cockroachdb'", "IAD"));
+fn busy_queue_with_assumed_capacity_never_wins() {
+    let dir = TestDir::empty().file("app.toml", app_scenario("system = 'cockroachdb'", "IAD"));
     let flags = "--set client.app.writes=6000/s --duration 4s --trials 2 --minimize cost";
-    let run = folder
+    let run = dir
         .edgelag(&format!(
             "run app.toml --on cockroachdb,dynamodb-mrec {flags} --format json"
         ))
@@ -254,12 +256,12 @@ fn a_busy_assumed_queue_never_wins() {
 }
 
 #[test]
-fn strong_cosmos_reads_stay_fresh_and_outlive_the_write_region() {
+fn strong_cosmos_reads_stay_fresh_and_survive_write_region_loss() {
     let scenario = "
         namespace.kv = { keys = 5, system = 'cosmos-strong', replicas = ['IAD', 'ORD', 'SJC'] }
         client.app = { at = ['IAD', 'SJC'], reads = '100/s', writes = '10/s' }";
-    let with_fault = |what| {
-        format!("{scenario}\nfault.f = {{ what.{what}, {OUTAGE}, detection_time = '100ms' }}")
+    let with_fault = |fault| {
+        format!("{scenario}\nfault.f = {{ what.{fault}, {OUTAGE}, detection_time = '100ms' }}")
     };
     assert_passes(
         &with_fault("partition.at = ['SJC']"),
@@ -280,7 +282,7 @@ fn cosmos_session_writes_stay_in_their_region() {
         "replicas = ['IAD', 'FRA'], replication.primary-backup.primary = 'FRA'",
     ] {
         assert_passes(
-            &app(&format!("system = 'cosmos-session', {placement}"), "FRA"),
+            &app_scenario(&format!("system = 'cosmos-session', {placement}"), "FRA"),
             "",
             &["write.p99 < 10ms"],
         );

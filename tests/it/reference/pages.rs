@@ -2,14 +2,14 @@
 
 use std::fmt::Write;
 
-use edgelag_model::case::{Better, Independent, METRICS, MetricDefinition, Stat};
+use edgelag_model::case::{IndependenceUnit, METRICS, MetricDefinition, Polarity, Stat};
 use edgelag_report::TABLES;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The first lines of each page.
-pub(super) fn head(title: &str, about: &str) -> String {
-    format!("<!-- Generated. See tests/it/reference.rs. -->\n\n# {title}\n\n{about}\n")
+pub(super) fn page_header(title: &str, intro: &str) -> String {
+    format!("<!-- Generated. See tests/it/reference.rs. -->\n\n# {title}\n\n{intro}\n")
 }
 
 /// Text in a cell of a table.
@@ -22,7 +22,7 @@ pub(super) fn cell(text: &str) -> String {
 
 /// The codes that `edgelag run --help` lists.
 pub(super) fn exit_codes() -> String {
-    let help = Folder::empty()
+    let help = TestDir::empty()
         .edgelag("run --help")
         .run()
         .exits(0)
@@ -33,9 +33,12 @@ pub(super) fn exit_codes() -> String {
 
     let mut codes: Vec<(&str, String)> = Vec::new();
     for line in list.lines().take_while(|line| line.starts_with("  ")) {
-        let first = line.trim_start().split(' ').next().unwrap();
-        if first.parse::<u8>().is_ok() {
-            codes.push((first, line.trim_start()[first.len()..].trim().to_owned()));
+        let first_word = line.trim_start().split(' ').next().unwrap();
+        if first_word.parse::<u8>().is_ok() {
+            codes.push((
+                first_word,
+                line.trim_start()[first_word.len()..].trim().to_owned(),
+            ));
         } else {
             let (_, meaning) = codes.last_mut().expect("the list starts with a code");
             *meaning = format!("{meaning} {}", line.trim());
@@ -47,7 +50,7 @@ pub(super) fn exit_codes() -> String {
         "exit codes are no longer found in `edgelag run --help`:\n{list}"
     );
 
-    let mut page = head(
+    let mut page = page_header(
         "Exit codes",
         "All commands use the exit codes of `edgelag run`. For `validate`, 1 means that the \
          simulation does not match the measurements, and 3 that more samples are needed. \
@@ -82,10 +85,10 @@ Every run has a map. The other charts depend on its question.
 
 /// The tables of a results folder with their columns.
 pub(super) fn files() -> String {
-    let about = "`edgelag run` writes these files to the \
+    let intro = "`edgelag run` writes these files to the \
                  results folder. Start with `report.html`. Empty tables are omitted. \
                  CSV files use UTF-8, commas and decimal points.";
-    let mut page = head("Files", about);
+    let mut page = page_header("Files", intro);
     page += "\n| File | Content |\n|---|---|\n";
     page += "| `report.html` | The summary, map and charts on one page; works offline. |\n";
 
@@ -112,7 +115,7 @@ pub(super) fn files() -> String {
             table.name, table.about
         );
         for column in table.columns() {
-            let _ = writeln!(page, "| `{}` | {} |", column.name, cell(column.meaning));
+            let _ = writeln!(page, "| `{}` | {} |", column.name, cell(column.description));
         }
     }
     page
@@ -120,7 +123,7 @@ pub(super) fn files() -> String {
 
 /// The table of metrics.
 pub(super) fn metrics() -> String {
-    let about = "A metric has the same name in thresholds, objectives, CSV, JSON and Python. A \
+    let intro = "A metric has the same name in thresholds, objectives, CSV, JSON and Python. A \
                  statistic or a cause can follow it: `staleness.p99`, `error_rate.timed_out`. \
                  Latencies need one. `utilization` alone is the peak, and other metrics default to \
                  their first statistic.\n\n\
@@ -132,23 +135,23 @@ pub(super) fn metrics() -> String {
                  one late write, for example, causes many stale reads. All other intervals come from \
                  independent trials.";
 
-    let mut page = head("Metrics", about);
+    let mut page = page_header("Metrics", intro);
     page +=
         "\n| Metric | Meaning | Unit | Range | Statistics | Operations | Better | Independent |\n";
     page += "|---|---|---|---|---|---|---|---|\n";
     for metric in METRICS {
-        let better = match metric.better {
-            Better::Lower => "lower",
-            Better::Higher => "higher",
-            Better::Neither => "",
+        let better = match metric.polarity {
+            Polarity::Lower => "lower",
+            Polarity::Higher => "higher",
+            Polarity::Neither => "",
         };
-        let independent = match metric.independent {
-            Independent::Trials => "trials",
-            Independent::Operations => "operations",
-            Independent::Writes => "writes",
-            Independent::Fetches => "fetches",
-            Independent::Bursts => "bursts of writes",
-            Independent::Changes => "changes",
+        let independent = match metric.independence_unit {
+            IndependenceUnit::Trials => "trials",
+            IndependenceUnit::Operations => "operations",
+            IndependenceUnit::Writes => "writes",
+            IndependenceUnit::Fetches => "fetches",
+            IndependenceUnit::Bursts => "bursts of writes",
+            IndependenceUnit::Changes => "changes",
         };
 
         let MetricDefinition {
@@ -168,7 +171,7 @@ pub(super) fn metrics() -> String {
             cell(meaning),
             format!("`{unit}`"),
             metric.range().to_owned(),
-            stats(metric),
+            format_stats(metric),
             ops,
         ];
 
@@ -182,7 +185,7 @@ pub(super) fn metrics() -> String {
     page
 }
 
-fn listed(stats: &[Stat]) -> String {
+fn format_stat_list(stats: &[Stat]) -> String {
     stats
         .iter()
         .map(|stat| format!("`{stat}`"))
@@ -191,19 +194,23 @@ fn listed(stats: &[Stat]) -> String {
 }
 
 /// The statistics of a metric, and those at single locations if they differ.
-fn stats(metric: &MetricDefinition) -> String {
-    match (metric.stats, metric.at_locations) {
-        (all, at) if all == at => listed(all),
-        (all, []) => format!("{}; not by location", listed(all)),
-        ([], at) => format!("{}; only by location", listed(at)),
-        (all, at) => format!("{}; by location: {}", listed(all), listed(at)),
+fn format_stats(metric: &MetricDefinition) -> String {
+    match (metric.stats, metric.location_stats) {
+        (overall, per_location) if overall == per_location => format_stat_list(overall),
+        (overall, []) => format!("{}; not by location", format_stat_list(overall)),
+        ([], per_location) => format!("{}; only by location", format_stat_list(per_location)),
+        (overall, per_location) => format!(
+            "{}; by location: {}",
+            format_stat_list(overall),
+            format_stat_list(per_location)
+        ),
     }
 }
 
 /// Where links find a heading.
 pub(super) fn anchor(heading: &str) -> String {
-    let kept = heading
+    let chars = heading
         .chars()
         .filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | ' '));
-    kept.collect::<String>().to_lowercase().replace(' ', "-")
+    chars.collect::<String>().to_lowercase().replace(' ', "-")
 }

@@ -2,11 +2,11 @@
 
 use itertools::Itertools;
 
-use edgelag_scenario::{Preset, SystemValue, Topic, presets, values_of_preset};
+use edgelag_scenario::{Preset, SystemValue, Topic, preset_system_values, presets};
 
-use super::pages::head;
+use super::pages::page_header;
 
-const ABOUT: &str = "\
+const INTRO: &str = "\
 A preset describes a real system. Select one with `system = \"NAME\"` in a namespace, or with `--on NAME`. Any other key
 in the namespace overrides it. `edgelag list presets NAME` prints a preset, and marks where each value comes from:
 
@@ -37,7 +37,7 @@ and writes the results to `results/presets/conformance.md`.
 | Data loss | Whether one failure can lose acknowledged writes |";
 
 pub(super) fn page() -> String {
-    let mut page = head("Presets", ABOUT);
+    let mut page = page_header("Presets", INTRO);
     page += "\n## All presets\n\n\
              | Preset | Description | Customers can change | Assumed |\n\
              |---|---|---|---|\n";
@@ -46,22 +46,22 @@ pub(super) fn page() -> String {
 }
 
 fn row(preset: &Preset) -> String {
-    let values = values_of_preset(preset);
+    let values = preset_system_values(preset);
     let topics = values
         .iter()
         .filter(|value| value.is_assumed())
         .map(|value| value.topic);
-    let assumed = topics.sorted().map(Topic::label).unique().join(", ");
+    let assumptions = topics.sorted().map(Topic::label).unique().join(", ");
 
     format!(
-        "| `{}` | {} | {} | {assumed} |\n",
+        "| `{}` | {} | {} | {assumptions} |\n",
         preset.name,
         preset.about,
-        adjustable(&values)
+        adjustable_settings(&values)
     )
 }
 
-fn adjustable(values: &[SystemValue]) -> String {
+fn adjustable_settings(values: &[SystemValue]) -> String {
     let Some(list) = values
         .iter()
         .find(|value| value.path.ends_with("limits.adjustable"))
@@ -69,7 +69,7 @@ fn adjustable(values: &[SystemValue]) -> String {
         return "anything".to_owned();
     };
 
-    let names = list.written.split('"').skip(1).step_by(2);
+    let names = list.toml.split('"').skip(1).step_by(2);
     let labels = names
         .map(|name| match name {
             "ttl" => "TTL",

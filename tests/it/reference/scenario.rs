@@ -5,10 +5,10 @@ use std::fmt::Write;
 
 use serde_json::{Map, Value};
 
-use super::pages::{anchor, cell, head};
+use super::pages::{anchor, cell, page_header};
 
 /// The heading of a type that many keys share; other types get a section for each key.
-const SHARED: &[(&str, &str)] = &[
+const SHARED_TYPES: &[(&str, &str)] = &[
     ("Duration", "Time"),
     ("DistributionOfSpan", "Time or distribution"),
     ("DistributionOfBytes", "Size or distribution"),
@@ -27,15 +27,15 @@ const SHARED: &[(&str, &str)] = &[
 struct Section<'s> {
     path: String,
     schema: &'s Map<String, Value>,
-    about: &'s str,
+    description: &'s str,
 }
 
 struct Writer<'s> {
     definitions: &'s Map<String, Value>,
     page: String,
     /// Sections that are still to be written, the next one last.
-    open: Vec<Section<'s>>,
-    shared: BTreeMap<&'static str, &'s Map<String, Value>>,
+    pending: Vec<Section<'s>>,
+    shared_types: BTreeMap<&'static str, &'s Map<String, Value>>,
     anchors: BTreeSet<String>,
     /// Stands before paths within a shared type.
     prefix: String,
@@ -43,59 +43,59 @@ struct Writer<'s> {
 
 pub(super) fn page() -> String {
     let schema: Value = serde_json::from_str(edgelag_scenario::SCHEMA).expect("it is JSON");
-    let about = "All keys of a scenario file. In paths, `NAME` stands for a name of your choice. \
+    let description = "All keys of a scenario file. In paths, `NAME` stands for a name of your choice. \
                  Keys without a default here are required or optional, as their description \
                  says. Editors complete and check the keys with the schema that `edgelag \
                  generate schema` prints.";
     let mut writer = Writer {
         definitions: schema["definitions"].as_object().unwrap(),
-        page: head("Scenario keys", about) + include_str!("common_keys.md"),
-        open: Vec::new(),
-        shared: BTreeMap::new(),
+        page: page_header("Scenario keys", description) + include_str!("common_keys.md"),
+        pending: Vec::new(),
+        shared_types: BTreeMap::new(),
         anchors: BTreeSet::new(),
         prefix: String::new(),
     };
 
-    writer.section(
+    writer.write_section(
         &Section {
             path: String::new(),
             schema: schema.as_object().unwrap(),
-            about: "",
+            description: "",
         },
         "Top level",
     );
-    writer.open_sections();
+    writer.write_pending_sections();
 
     let mut written = BTreeSet::new();
     while let Some((&name, &schema)) = writer
-        .shared
+        .shared_types
         .iter()
         .find(|(name, _)| !written.contains(*name))
     {
         written.insert(name);
-        let about = schema
+        let description = schema
             .get("description")
             .and_then(Value::as_str)
             .unwrap_or_default();
         writer.prefix = format!("{name}: ");
-        writer.section(
+        writer.write_section(
             &Section {
                 path: String::new(),
                 schema,
-                about,
+                description,
             },
             name,
         );
-        writer.open_sections();
+        writer.write_pending_sections();
     }
 
     writer.page
 }
 
 impl<'s> Writer<'s> {
-    fn open_sections(&mut self) {
-        while let Some(section) = self.open.pop() {
-            self.section(&section, &self.heading(&section.path));
+    fn write_pending_sections(&mut self) {
+        while let Some(section) = self.pending.pop() {
+            self.write_section(&section, &self.heading(&section.path));
         }
     }
 
@@ -103,7 +103,7 @@ impl<'s> Writer<'s> {
         format!("{}`{path}`", self.prefix)
     }
 
-    fn section(&mut self, section: &Section<'s>, heading: &str) {
+    fn write_section(&mut self, section: &Section<'s>, heading: &str) {
         assert!(
             self.anchors.insert(anchor(heading)),
             "two sections are called {heading}"
@@ -115,18 +115,18 @@ impl<'s> Writer<'s> {
             "\n{} {heading}\n",
             if is_nested { "###" } else { "##" }
         );
-        if !section.about.is_empty() {
-            let _ = write!(self.page, "\n{}\n", sentence(section.about));
+        if !section.description.is_empty() {
+            let _ = write!(self.page, "\n{}\n", sentence(section.description));
         }
         if section.schema.contains_key("anyOf") {
-            let kinds = self.kind(section.schema, &section.path, section.about);
+            let kinds = self.kind(section.schema, &section.path, section.description);
             let _ = write!(self.page, "\n{}\n", sentence(&format!("either {kinds}")));
             return;
         }
 
-        let later = self.open.len();
+        let first_child = self.pending.len();
         let rows = self.rows(section);
-        self.open[later..].reverse();
+        self.pending[first_child..].reverse();
         if !rows.is_empty() {
             self.page += "\n| Key or value | Type | Default | Description |\n|---|---|---|---|\n";
             self.page += &rows;
@@ -144,8 +144,8 @@ impl<'s> Writer<'s> {
             .flatten()
         {
             let property = property.as_object().unwrap();
-            let described = described(property);
-            rows += &self.row(&section.path, key, property, described);
+            let description = schema_description(property);
+            rows += &self.row(&section.path, key, property, description);
         }
 
         for choice in choices(section.schema).into_iter().flatten() {
@@ -155,7 +155,11 @@ impl<'s> Writer<'s> {
                 choice.get("properties").and_then(Value::as_object),
             ) {
                 (Some(value), _) => {
-                    let _ = writeln!(rows, "| `{value}` | | | {} |", cell(described(choice)));
+                    let _ = writeln!(
+                        rows,
+                        "| `{value}` | | | {} |",
+                        cell(schema_description(choice))
+                    );
                 }
                 (None, Some(properties)) => {
                     for (key, property) in properties {
@@ -163,13 +167,17 @@ impl<'s> Writer<'s> {
                             &section.path,
                             key,
                             property.as_object().unwrap(),
-                            described(choice),
+                            schema_description(choice),
                         );
                     }
                 }
                 (None, None) => {
                     let kind = self.kind(choice, &section.path, "");
-                    let _ = writeln!(rows, "| | {kind} | | {} |", cell(described(choice)));
+                    let _ = writeln!(
+                        rows,
+                        "| | {kind} | | {} |",
+                        cell(schema_description(choice))
+                    );
                 }
             }
         }
@@ -182,7 +190,7 @@ impl<'s> Writer<'s> {
         path: &str,
         key: &str,
         property: &'s Map<String, Value>,
-        about: &'s str,
+        description: &'s str,
     ) -> String {
         let path = if path.is_empty() {
             key.to_owned()
@@ -191,55 +199,58 @@ impl<'s> Writer<'s> {
         };
         let default = property.get("default").filter(|default| !default.is_null());
         let default = default.map_or_else(String::new, |default| format!("`{default}`"));
-        let kind = self.kind(property, &path, about);
-        format!("| `{key}` | {kind} | {default} | {} |\n", cell(about))
+        let kind = self.kind(property, &path, description);
+        format!("| `{key}` | {kind} | {default} | {} |\n", cell(description))
     }
 
     /// The type of a value in words. Tables and choices get a section of their own.
-    fn kind(&mut self, schema: &'s Map<String, Value>, path: &str, about: &'s str) -> String {
+    fn kind(&mut self, schema: &'s Map<String, Value>, path: &str, description: &'s str) -> String {
         if let Some(name) = schema.get("$ref").and_then(Value::as_str) {
             let name = name.rsplit('/').next().unwrap();
             let definition = self.definitions[name].as_object().unwrap();
-            if let Some((_, heading)) = SHARED.iter().find(|(known, _)| *known == name) {
-                self.shared.insert(heading, definition);
+            if let Some((_, heading)) = SHARED_TYPES
+                .iter()
+                .find(|(type_name, _)| *type_name == name)
+            {
+                self.shared_types.insert(heading, definition);
                 return format!("[{}](#{})", heading.to_lowercase(), anchor(heading));
             }
-            let about = if about.is_empty() {
-                described(definition)
+            let description = if description.is_empty() {
+                schema_description(definition)
             } else {
-                about
+                description
             };
-            return self.kind(definition, path, about);
+            return self.kind(definition, path, description);
         }
-        if let Some([only]) = schema
+        if let Some([inner]) = schema
             .get("allOf")
             .and_then(Value::as_array)
             .map(Vec::as_slice)
         {
-            return self.kind(only.as_object().unwrap(), path, about);
+            return self.kind(inner.as_object().unwrap(), path, description);
         }
         if let Some(choices) = schema.get("anyOf").and_then(Value::as_array) {
             let choices = choices.iter().map(|choice| choice.as_object().unwrap());
             let choices =
                 choices.filter(|choice| choice.get("type").is_none_or(|kind| kind != "null"));
             let mut kinds: Vec<String> = choices
-                .map(|choice| self.kind(choice, path, about))
+                .map(|choice| self.kind(choice, path, description))
                 .collect();
             kinds.dedup();
             return kinds.join(" or ");
         }
         if choices(schema).is_some() || schema.contains_key("properties") {
-            let what = if choices(schema).is_some() {
+            let label = if choices(schema).is_some() {
                 "choice"
             } else {
                 "table"
             };
-            self.open.push(Section {
+            self.pending.push(Section {
                 path: path.to_owned(),
                 schema,
-                about,
+                description,
             });
-            return format!("[{what}](#{})", anchor(&self.heading(path)));
+            return format!("[{label}](#{})", anchor(&self.heading(path)));
         }
 
         let kind = match schema.get("type") {
@@ -256,13 +267,13 @@ impl<'s> Writer<'s> {
             (Some("array"), Some(items), _) => {
                 format!(
                     "list of {}",
-                    self.kind(items.as_object().unwrap(), path, about)
+                    self.kind(items.as_object().unwrap(), path, description)
                 )
             }
-            (Some("object"), _, Some(each)) => {
+            (Some("object"), _, Some(value_schema)) => {
                 format!(
                     "{} per name",
-                    self.kind(each, &format!("{path}.NAME"), about)
+                    self.kind(value_schema, &format!("{path}.NAME"), description)
                 )
             }
             (kind, ..) => kind.unwrap_or("any").replace("object", "table"),
@@ -274,7 +285,7 @@ fn choices(schema: &Map<String, Value>) -> Option<&Vec<Value>> {
     schema.get("oneOf").and_then(Value::as_array)
 }
 
-fn described(schema: &Map<String, Value>) -> &str {
+fn schema_description(schema: &Map<String, Value>) -> &str {
     schema
         .get("description")
         .and_then(Value::as_str)
@@ -284,6 +295,6 @@ fn described(schema: &Map<String, Value>) -> &str {
 /// With a capital letter and a full stop.
 fn sentence(text: &str) -> String {
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let stop = if text.ends_with('.') { "" } else { "." };
-    text[..1].to_uppercase() + &text[1..] + stop
+    let period = if text.ends_with('.') { "" } else { "." };
+    text[..1].to_uppercase() + &text[1..] + period
 }

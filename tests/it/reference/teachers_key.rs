@@ -2,10 +2,10 @@
 
 use edgelag_teach::playground::{Lesson, Prediction, lessons};
 
-use super::pages::head;
+use super::pages::page_header;
 
 pub(super) fn page() -> String {
-    let mut page = head(
+    let mut page = page_header(
         "Teacher's key",
         "The answers to the [lessons](../how-to/lessons.md), with common mistakes and discussion \
          ideas.",
@@ -51,14 +51,14 @@ fn answer(lesson: &Lesson) -> String {
         return sentence;
     };
 
-    let right = options.iter().find(|it| it.wrong_because.is_none());
-    match right {
+    let correct = options.iter().find(|option| option.wrong_because.is_none());
+    match correct {
         Some(option) if option.text != result.text() => format!("{} {sentence}", option.text),
         _ => sentence,
     }
 }
 
-fn wrong_answer(answer: &str, reason: &str) -> String {
+fn format_wrong_answer(answer: &str, reason: &str) -> String {
     format!("- *{answer}*: {}\n", reason.trim().replace('\n', " "))
 }
 
@@ -66,11 +66,16 @@ fn mistakes(prediction: &Prediction) -> String {
     match prediction {
         Prediction::Number { mistakes } => mistakes
             .iter()
-            .map(|mistake| wrong_answer(&mistake.answer, &mistake.because))
+            .map(|mistake| format_wrong_answer(&mistake.answer, &mistake.because))
             .collect(),
         Prediction::Choice(options) => options
             .iter()
-            .filter_map(|option| Some(wrong_answer(&option.text, option.wrong_because.as_ref()?)))
+            .filter_map(|option| {
+                Some(format_wrong_answer(
+                    &option.text,
+                    option.wrong_because.as_ref()?,
+                ))
+            })
             .collect(),
     }
 }

@@ -13,15 +13,14 @@ use edgelag_test_support::repository::root;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
-fn small() -> Folder {
-    let folder = Folder::with_small();
-    folder
-        .edgelag("run --quiet --out out small.toml")
+fn run_small() -> TestDir {
+    let dir = TestDir::with_small();
+    dir.edgelag("run --quiet --out out small.toml")
         .run()
         .exits(0);
-    folder
+    dir
 }
 
 /// All texts between `open` and `close`.
@@ -37,7 +36,7 @@ fn between<'t>(text: &'t str, open: &str, close: &str) -> Vec<&'t str> {
 }
 
 /// The text of a page, without its markup and with ordinary spaces.
-pub(crate) fn words(page: &str) -> String {
+pub(crate) fn plain_text(page: &str) -> String {
     let (_, body) = page.split_once("<body>").expect("a page has a body");
     between(body, ">", "<")
         .concat()
@@ -50,64 +49,63 @@ pub(crate) fn words(page: &str) -> String {
 }
 
 #[test]
-fn the_page_is_a_function_of_the_other_files() {
-    let folder = small();
-    let written = folder.results("out");
-    std::fs::remove_file(folder.at("out/report.html")).unwrap();
-    folder.edgelag("report out").run().exits(0).says_nothing();
+fn regenerated_page_is_byte_identical() {
+    let dir = run_small();
+    let original = dir.results("out");
+    std::fs::remove_file(dir.join("out/report.html")).unwrap();
+    dir.edgelag("report out").run().exits(0).no_stderr();
     assert!(
-        folder.results("out") == written,
+        dir.results("out") == original,
         "made again, it has other bytes"
     );
 
-    folder.edgelag("report out").run().exits(0);
+    dir.edgelag("report out").run().exits(0);
     assert!(
-        folder.results("out") == written,
+        dir.results("out") == original,
         "made over itself, it has other bytes"
     );
 }
 
 #[test]
-fn the_page_needs_only_the_manifest() {
-    let folder = small();
-    let alone = Folder::empty().file("run.json", folder.bytes("out/run.json"));
-    alone.edgelag("report .").run().exits(0);
-    assert!(alone.bytes("report.html") == folder.bytes("out/report.html"));
+fn page_needs_only_manifest() {
+    let dir = run_small();
+    let manifest_only = TestDir::empty().file("run.json", dir.bytes("out/run.json"));
+    manifest_only.edgelag("report .").run().exits(0);
+    assert!(manifest_only.bytes("report.html") == dir.bytes("out/report.html"));
 }
 
 #[test]
-fn a_comparison_has_a_page() {
-    let folder = small().file("other.toml", SMALL.replace("r = 1", "r = 2"));
-    folder
-        .edgelag("run --quiet --out both small.toml other.toml")
+fn comparison_generates_page() {
+    let dir = run_small().file("other.toml", SMALL.replace("r = 1", "r = 2"));
+    dir.edgelag("run --quiet --out both small.toml other.toml")
         .run()
         .exits(0);
-    let written = folder.bytes("both/report.html");
-    folder.edgelag("report both").run().exits(0);
-    assert!(folder.bytes("both/report.html") == written);
-    let page = folder.text("both/report.html");
-    assert!(words(&page).contains("Read latency"));
+    let original = dir.bytes("both/report.html");
+    dir.edgelag("report both").run().exits(0);
+    assert!(dir.bytes("both/report.html") == original);
+    let page = dir.text("both/report.html");
+    assert!(plain_text(&page).contains("Read latency"));
     assert!(page.contains("edgelag run small.toml other.toml --seed 7 --trials 4"));
 }
 
 /// The reader of a page has no terminal, and finds the other cases in a fold.
 #[test]
-fn two_settings_have_a_fold_with_all_cases() {
-    let folder = Folder::with_small();
+fn two_way_sweep_lists_all_cases() {
+    let dir = TestDir::with_small();
     let command = "run small.toml -q -o out --vary ttl=1s,2s,4s,8s --vary r=1,2,3 --require \
                    staleness.max<3s --minimize origin_requests";
-    folder.edgelag(command).run().exits(0);
-    let page = folder.text("out/report.html");
+    dir.edgelag(command).run().exits(0);
+    let page = dir.text("out/report.html");
 
-    assert!(!words(&page).contains("-v "));
-    let fold = between(&page, r#"id="all-metrics""#, "</table>")[0];
-    assert_eq!(fold.matches(r#"scope="row""#).count(), 4 * 3);
+    assert!(!plain_text(&page).contains("-v "));
+    let section = between(&page, r#"id="all-metrics""#, "</table>")[0];
+    assert_eq!(section.matches(r#"scope="row""#).count(), 4 * 3);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_preset_lends_its_assumptions_but_not_its_question() {
-    let own = indoc! {"
+fn preset_contributes_assumptions_but_not_question() {
+    let custom_scenario = indoc! {"
         # Question: is it mine?
         title = 'Mine'
         extends = 'bare.toml'
@@ -121,10 +119,10 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
             system = 'zookeeper'
         "};
 
-    let folder = Folder::with_small()
+    let dir = TestDir::with_small()
         .file("bare.toml", "extends = 'cards/etcd.toml'\n")
         .file("app.toml", WORKLOAD)
-        .file("own.toml", own)
+        .file("own.toml", custom_scenario)
         .file("variants.toml", variants);
 
     for (scenario, has_question) in [
@@ -135,27 +133,33 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
         ("app.toml --on etcd", false),
     ] {
         let command = format!("run {scenario} -q -o out --trials 2");
-        folder.edgelag(&command).run().exits(0);
+        dir.edgelag(&command).run().exits(0);
 
-        let page = folder.text("out/report.html");
+        let page = dir.text("out/report.html");
         assert_eq!(
             page.contains(r#"class="question""#),
             has_question,
             "{scenario}"
         );
-        assert!(words(&page).contains("unpublished values"), "{scenario}");
+        assert!(
+            plain_text(&page).contains("unpublished values"),
+            "{scenario}"
+        );
     }
 }
 
 #[test]
-fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
-    let folder = Folder::empty();
+fn assumptions_come_only_from_store_preset_and_its_bases() {
+    let dir = TestDir::empty();
     let command = "run preset:zookeeper --on etcd-serializable -q -o out --trials 2";
-    folder.edgelag(command).run().exits(0);
+    dir.edgelag(command).run().exits(0);
 
-    let manifest = folder.json("out/run.json");
+    let manifest = dir.json("out/run.json");
     let setup = manifest["summary"]["setup"].as_array().unwrap();
-    let fact = setup.iter().find(|it| it["label"] == "Assumed").unwrap();
+    let fact = setup
+        .iter()
+        .find(|fact| fact["label"] == "Assumed")
+        .unwrap();
     assert!(
         fact["text"]
             .as_str()
@@ -166,44 +170,40 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
 
 #[test]
 #[ignore = "slow"]
-fn the_page_joins_the_blocks_of_the_terminal() {
+fn page_merges_split_terminal_tables() {
     let scenario =
         "require = ['read.p50 < 9s', 'read.p99 < 9s', 'write.p50 < 9s', 'write.p99 < 9s', \
             'error_rate < 0.1%', 'utilization < 85%']
         namespace.kv = { keys = 1000, replicas = ['IAD'], concurrency = 4, service = '2ms' }
         client.app = { at = 'ORD', reads = '500/s', writes = '50/s' }";
-    let folder = Folder::empty().file("s.toml", scenario);
-    let run = folder.edgelag("run s.toml -o out --trials 2 --vary concurrency=2,4");
+    let dir = TestDir::empty().file("s.toml", scenario);
+    let run = dir.edgelag("run s.toml -o out --trials 2 --vary concurrency=2,4");
     let text = run.run().stdout();
     assert!(text.matches("\n─").count() > 1, "{text}");
 
-    let page = folder.text("out/report.html");
+    let page = dir.text("out/report.html");
     let section = between(&page, r#"id="table""#, "</details>")[0];
     assert_eq!(section.matches("<table").count(), 1);
     assert!(section.contains("Read errors") && section.contains("Utilization"));
 }
 
 #[test]
-fn the_page_links_to_the_files_of_its_charts() {
-    let folder = small();
-    let page = folder.text("out/report.html");
+fn page_links_to_chart_files() {
+    let dir = run_small();
+    let page = dir.text("out/report.html");
     let links = between(&page, "<a href=\"", "\">");
 
     assert!(links.contains(&"map.svg"), "{links:?}");
-    assert!(
-        links
-            .iter()
-            .all(|file| folder.at("out").join(file).exists())
-    );
+    assert!(links.iter().all(|file| dir.join("out").join(file).exists()));
 }
 
 /// Appends `markup` to every text of a manifest, except those that name a variant of an enum.
-fn forge(value: &mut Value, markup: &str) {
+fn inject_markup(value: &mut Value, markup: &str) {
     match value {
         Value::String(text) => text.push_str(markup),
         Value::Array(items) => {
             for item in items {
-                forge(item, markup);
+                inject_markup(item, markup);
             }
         }
         Value::Object(fields) => {
@@ -220,7 +220,7 @@ fn forge(value: &mut Value, markup: &str) {
                 ]
                 .contains(&key.as_str());
                 if !is_enum || field.is_object() {
-                    forge(field, markup);
+                    inject_markup(field, markup);
                 }
             }
         }
@@ -230,9 +230,9 @@ fn forge(value: &mut Value, markup: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn a_forged_manifest_puts_no_markup_into_the_page() {
+fn malicious_manifest_cannot_inject_markup() {
     let markup = "\"' forged=\"1\"></title></text></svg><script>x()</script><svg onload=x()><!--";
-    let folder = Folder::with_small().file("other.toml", SMALL.replace("\"2s\" }", "\"8s\" }"));
+    let dir = TestDir::with_small().file("other.toml", SMALL.replace("\"2s\" }", "\"8s\" }"));
     for options in [
         "",
         "other.toml",
@@ -241,16 +241,16 @@ fn a_forged_manifest_puts_no_markup_into_the_page() {
         "--set fault.outage={what.replica-down.at=['FRA','SIN'],start='8s',for='5s'}",
     ] {
         let command = format!("run -q -o out small.toml {options}");
-        folder.edgelag(command.trim_end()).run().exits(0);
-        let mut manifest = folder.json("out/run.json");
+        dir.edgelag(command.trim_end()).run().exits(0);
+        let mut manifest = dir.json("out/run.json");
         manifest["warnings"] = serde_json::json!(["`code` and words"]);
         manifest["parts"] = serde_json::json!([{
             "title": "", "lines": [""], "table": [["", ""], ["", ""]],
             "chart": manifest["illustrations"]["charts"][0],
         }]);
-        forge(&mut manifest, markup);
+        inject_markup(&mut manifest, markup);
 
-        let content = PageContent::read(manifest.to_string().as_bytes()).unwrap();
+        let content = PageContent::parse(manifest.to_string().as_bytes()).unwrap();
         let page = String::from_utf8(content.to_html()).unwrap();
         assert!(page.contains("&lt;script&gt;"), "{options}");
 
@@ -269,8 +269,8 @@ fn a_forged_manifest_puts_no_markup_into_the_page() {
 
 /// The content security policy allows only the page's own style, and no requests.
 #[test]
-fn the_page_allows_no_external_content() {
-    let page = small().text("out/report.html");
+fn page_blocks_external_content() {
+    let page = run_small().text("out/report.html");
     let [style] = between(&page, "<style>", "</style>")[..] else {
         panic!("there is one style")
     };
@@ -279,21 +279,21 @@ fn the_page_allows_no_external_content() {
         "default-src 'none'; style-src 'sha256-{hash}'; img-src data:; base-uri 'none'; \
          form-action 'none'"
     );
-    let [written] = between(&page, r#"Content-Security-Policy" content=""#, "\"")[..] else {
+    let [actual] = between(&page, r#"Content-Security-Policy" content=""#, "\"")[..] else {
         panic!("there is one policy")
     };
 
-    assert_eq!(written, policy);
+    assert_eq!(actual, policy);
     // Base64 can spell `http`, but has no colon.
     assert!(!page.contains("http:") && !page.contains("https:"));
 
-    for loads in ["<script", "@import", "url(", " style=\"", " onclick=\""] {
-        assert!(!page.contains(loads), "{loads}");
+    for pattern in ["<script", "@import", "url(", " style=\"", " onclick=\""] {
+        assert!(!page.contains(pattern), "{pattern}");
     }
 }
 
 #[test]
-fn names_on_the_page_are_escaped() {
+fn page_escapes_names() {
     let title = "</title><script>alert(1)</script>";
     let hostile = SMALL.replace(
         r#"edges = ["FRA", "SIN"]"#,
@@ -312,13 +312,10 @@ fn names_on_the_page_are_escaped() {
     let text = format!(
         "# Question: why </script><script>alert(2)</script>?\ntitle = \"{title}\"\n{hostile}"
     );
-    let folder = Folder::empty().file("a&b.toml", text);
-    folder
-        .edgelag("run --quiet --out out a&b.toml")
-        .run()
-        .exits(0);
+    let dir = TestDir::empty().file("a&b.toml", text);
+    dir.edgelag("run --quiet --out out a&b.toml").run().exits(0);
 
-    let page = folder.text("out/report.html");
+    let page = dir.text("out/report.html");
     for raw in [
         "<script>alert",
         "</script><script>alert",
@@ -341,23 +338,22 @@ fn names_on_the_page_are_escaped() {
 /// Size limit for 344 locations and all tables of a typical run.
 #[test]
 #[ignore = "slow"]
-fn the_page_stays_below_its_size_limit() {
-    let folder = Folder::empty();
-    let run = folder
+fn page_stays_under_size_limit() {
+    let dir = TestDir::empty();
+    let run = dir
         .edgelag("run --quiet --trials 2 --out out")
         .arg(root().join("scenarios/global-kv.toml"));
     run.set("warmup=10s").set("duration=40s").run().exits(0);
-    assert!(folder.text("out/run.json").contains("\"locations\": 344"));
-    assert!(words(&folder.text("out/report.html")).contains("from 344 locations"));
-    let size = folder.bytes("out/report.html").len();
+    assert!(dir.text("out/run.json").contains("\"locations\": 344"));
+    assert!(plain_text(&dir.text("out/report.html")).contains("from 344 locations"));
+    let size = dir.bytes("out/report.html").len();
     assert!(size < 500_000, "{size} bytes");
 }
 
 #[test]
-fn folders_without_results_are_refused() {
-    let folder = small().file("plain.txt", "");
-    folder
-        .edgelag("report nowhere")
+fn rejects_directories_without_results() {
+    let dir = run_small().file("plain.txt", "");
+    dir.edgelag("report nowhere")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -365,7 +361,7 @@ error: nowhere is not an edgelag results folder: it is not a folder
   = help: use a folder written by `edgelag run`, by default in results/
 
 "#]]);
-    assert!(!folder.at("nowhere").exists(), "looking makes no folder");
+    assert!(!dir.join("nowhere").exists(), "looking makes no folder");
 
     let mut messages = Transcript::default();
     for manifest in [
@@ -373,9 +369,8 @@ error: nowhere is not an edgelag results folder: it is not a folder
         r#"{ "name": "x", "files": [] }"#,
         r#"{ "edgelag": "0.1.0" }"#,
     ] {
-        std::fs::write(folder.at("out/run.json"), manifest).unwrap();
-        folder
-            .edgelag("report out")
+        std::fs::write(dir.join("out/run.json"), manifest).unwrap();
+        dir.edgelag("report out")
             .run()
             .exits(2)
             .add_stderr_to(&mut messages, manifest);

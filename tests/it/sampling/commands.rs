@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::edgelag::Folder;
-use crate::sweep::{finish_after_kills, undisturbed};
+use crate::edgelag::TestDir;
+use crate::sweep::{baseline_results, finish_after_kills};
 
 /// Keys, time and the reads of hot keys are all sampled.
 const CACHED: &str = r#"
@@ -32,88 +32,91 @@ const SERVERS: &str = r#"
 "#;
 
 #[track_caller]
-fn assert_same_bytes(text: &str) {
-    let expected = undisturbed(text);
-    let folder = Folder::empty().file("s.toml", text);
+fn assert_deterministic(text: &str) {
+    let expected = baseline_results(text);
+    let dir = TestDir::empty().file("s.toml", text);
 
     // With more threads than trials, they share the keys of each trial.
     for threads in [1, 16] {
-        let ran = folder.edgelag(&format!("run s.toml --threads {threads}"));
-        assert!(ran.run().exits(0).stdout().contains(" sampled"));
-        assert!(folder.results("results/s") == expected, "{threads} threads");
+        let command = dir.edgelag(&format!("run s.toml --threads {threads}"));
+        assert!(command.run().exits(0).stdout().contains(" sampled"));
+        assert!(dir.results("results/s") == expected, "{threads} threads");
     }
 
     for shard in 1..=3 {
         let command = format!("run s.toml --shard {shard}/3 --threads {shard}");
-        folder.edgelag(&command).run().exits(0);
+        dir.edgelag(&command).run().exits(0);
     }
     let merge = "report results/s-shards -o merged";
-    folder.edgelag(merge).run().exits(0);
-    assert!(folder.results("merged") == expected, "shards");
+    dir.edgelag(merge).run().exits(0);
+    assert!(dir.results("merged") == expected, "shards");
 }
 
 #[test]
 #[ignore = "slow"]
-fn threads_and_shards_give_the_same_bytes() {
-    assert_same_bytes(CACHED);
-    assert_same_bytes(&format!("{CACHED}{SERVERS}"));
+fn output_is_identical_across_threads_and_shards() {
+    assert_deterministic(CACHED);
+    assert_deterministic(&format!("{CACHED}{SERVERS}"));
 }
 
 #[test]
 #[ignore = "slow"]
-fn an_interrupted_run_gives_the_same_bytes() {
+fn output_is_identical_after_interruption() {
     let text = format!("{CACHED}{SERVERS}").replace("trials = 4", "trials = 12");
-    let expected = undisturbed(&text);
+    let expected = baseline_results(&text);
 
-    let folder = Folder::empty().file("s.toml", text);
-    finish_after_kills(&folder, || folder.edgelag("run s.toml --threads 1"), 20_000);
-    assert!(folder.results("results/s") == expected, "the bytes differ");
+    let dir = TestDir::empty().file("s.toml", text);
+    finish_after_kills(&dir, || dir.edgelag("run s.toml --threads 1"), 20_000);
+    assert!(dir.results("results/s") == expected, "the bytes differ");
 }
 
 /// The number of values decides which differences chance can explain. Four trials simulate 80,000
 /// operations, of which a third are in Frankfurt, and fewer lie outside of the margins.
 #[test]
-fn a_prediction_rests_on_no_more_reads_than_were_simulated() {
-    let measured = "location,operation,count,p50_ms,p99_ms\nFRA,read,50000,1,2\n";
-    let ran = Folder::empty()
+fn prediction_sample_size_counts_only_simulated_reads() {
+    let measurements = "location,operation,count,p50_ms,p99_ms\nFRA,read,50000,1,2\n";
+    let output = TestDir::empty()
         .file("s.toml", CACHED)
-        .file("measured.csv", measured)
+        .file("measured.csv", measurements)
         .edgelag("validate s.toml measured.csv --format json")
         .run();
 
-    let card = ran.json();
-    let reads = card["values"][0]["predicted"]["n"].as_u64();
-    assert!(reads.is_some_and(|n| (100..27_000).contains(&n)), "{card}");
+    let scorecard = output.json();
+    let reads = scorecard["values"][0]["predicted"]["n"].as_u64();
+    assert!(
+        reads.is_some_and(|n| (100..27_000).contains(&n)),
+        "{scorecard}"
+    );
 }
 
 /// A day with a million reads a second exceeds the limit of 2e10 operations.
 #[test]
-fn serve_says_how_to_do_without_too_much_traffic() {
-    let refused = Folder::empty()
+fn serve_suggests_no_traffic_for_oversized_workload() {
+    let output = TestDir::empty()
         .file("s.toml", CACHED.replace("10000/s", "1000000/s"))
         .edgelag("serve s.toml --address 127.0.0.1:0")
         .run()
         .exits(2);
 
-    let message = refused.stderr();
+    let message = output.stderr();
     assert!(message.contains("--no-traffic"), "{message}");
     assert!(!message.contains("sample = "), "{message}");
 }
 
-fn ask(request: &Value) -> Value {
-    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
-    serde_json::from_slice(&answer).expect("answers are JSON")
+fn call_playground(request: &Value) -> Value {
+    let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
+    serde_json::from_slice(&response).expect("answers are JSON")
 }
 
 /// The moving world shows a measured time, in which caches are as in a long run. The only window of
 /// this sample lasts less than a minute.
 #[test]
 #[ignore = "slow"]
-fn the_playground_shows_and_explains_a_stale_read() {
-    let results = ask(&json!({ "request": "run", "name": "s", "text": CACHED }));
+fn playground_shows_and_explains_stale_read() {
+    let results = call_playground(&json!({ "request": "run", "name": "s", "text": CACHED }));
     assert!(results["report"]["summary"].is_string(), "{results}");
 
-    let recording = ask(&json!({ "request": "record", "name": "s", "text": CACHED }));
+    let recording = call_playground(&json!({ "request": "record", "name": "s", "text": CACHED }));
     let seconds = |name: &str| recording[name].as_f64().expect("it is a time") / 1e9;
     assert!(seconds("until_ns") - seconds("from_ns") < 60.0);
 
@@ -129,7 +132,7 @@ fn the_playground_shows_and_explains_a_stale_read() {
         request[key] = recording[key].clone();
     }
 
-    let answer = ask(&request);
-    assert!(answer["sentences"][0].is_string(), "{answer}");
-    assert!(answer["fixes"][0].is_string(), "{answer}");
+    let response = call_playground(&request);
+    assert!(response["sentences"][0].is_string(), "{response}");
+    assert!(response["fixes"][0].is_string(), "{response}");
 }

@@ -1,7 +1,7 @@
 //! Memory follows the keys that are touched, and does not grow with the duration. `limits.memory`
 //! stops a run by the count of its allocated bytes, so it serves as the measure.
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 const MANY_KEYS: &str = r#"
 trials = 1
@@ -27,9 +27,9 @@ const LOST_DISK: &str =
 
 fn assert_runs_within(limit: &str, settings: &[&str]) {
     for execution in ["direct", "general"] {
-        let folder = Folder::empty().file("keys.toml", MANY_KEYS);
+        let dir = TestDir::empty().file("keys.toml", MANY_KEYS);
         let arguments = format!("run keys.toml -o out --threads 1 --execution {execution}");
-        let mut command = folder.edgelag(&arguments);
+        let mut command = dir.edgelag(&arguments);
         for setting in settings {
             command = command.set(setting);
         }
@@ -42,7 +42,7 @@ fn assert_runs_within(limit: &str, settings: &[&str]) {
 
 /// A single bit for each key would take 12.5 MB.
 #[test]
-fn a_hundred_operations_on_a_hundred_million_keys_need_little_memory() {
+fn untouched_keys_use_no_memory() {
     let failover = "namespace.kv.replication={ consensus.leader = 'IAD' }";
     for settings in [
         &[][..],
@@ -76,9 +76,9 @@ fn expired_entries_are_freed() {
 /// 100 MB.
 #[test]
 #[ignore = "slow"]
-fn the_read_that_a_run_explains_needs_little_memory() {
-    let folder = Folder::empty().file("keys.toml", MANY_KEYS);
-    let mut command = folder.edgelag("run keys.toml -o out --threads 1");
+fn stale_read_explanation_uses_bounded_memory() {
+    let dir = TestDir::empty().file("keys.toml", MANY_KEYS);
+    let mut command = dir.edgelag("run keys.toml -o out --threads 1");
     for setting in [
         "duration=1000s",
         "namespace.kv.keys.count=1",
@@ -97,7 +97,7 @@ fn the_read_that_a_run_explains_needs_little_memory() {
 /// 200 MB.
 #[test]
 #[ignore = "slow"]
-fn clients_with_the_same_popularity_share_their_tables_of_keys() {
+fn client_groups_with_same_popularity_share_key_tables() {
     let mut text = r#"
 trials = 1
 duration = "1h"
@@ -116,9 +116,6 @@ cache.edge.ttl = "10s"
         text += &format!("c{number} = {{ at = 'FRA', namespace = 'kv', {traffic} }}\n");
     }
 
-    let folder = Folder::empty().file("s.toml", &text);
-    folder
-        .edgelag("run s.toml -o out --threads 1")
-        .run()
-        .exits(0);
+    let dir = TestDir::empty().file("s.toml", &text);
+    dir.edgelag("run s.toml -o out --threads 1").run().exits(0);
 }

@@ -5,7 +5,7 @@ use super::with_namespace_line;
 
 /// Paris changes a value that Tokyo has in its cache. Two operations later, Tokyo reads the old
 /// one.
-pub(super) fn session_with_a_stale_read(options: &str) -> Server {
+pub(super) fn session_with_stale_read(options: &str) -> Server {
     let server = Server::start(&format!("--clock manual {options}"));
     server.put("CDG", "user123", "light");
     server.get("NRT", "user123");
@@ -20,9 +20,9 @@ pub(super) fn session_with_a_stale_read(options: &str) -> Server {
 /// By hand: the cache in Tokyo keeps the first version for 60 s, so a much shorter time to live
 /// makes the read fresh.
 #[test]
-fn a_stale_read_is_explained() {
+fn explains_stale_read() {
     for options in ["", "--no-traffic"] {
-        let server = session_with_a_stale_read(options);
+        let server = session_with_stale_read(options);
         let why = json(&server.call("GET", "/edgelag/why?id=3"));
         assert_eq!(
             why["heading"],
@@ -40,7 +40,7 @@ fn a_stale_read_is_explained() {
 
 /// A customer can choose a TTL of 30 s or more, but neither purges nor replicas.
 #[test]
-fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
+fn advice_respects_managed_service_limits() {
     let limits = "limits = { min_ttl = '30s', adjustable = ['ttl'], source = 'made up' }";
     let server = Server::new(&with_namespace_line(limits), MANUAL);
     server.put("CDG", "k", "old");
@@ -63,8 +63,8 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
 }
 
 #[test]
-fn the_owner_of_a_store_gets_all_fixes_and_no_advice() {
-    let why = json(&session_with_a_stale_read("").call("GET", "/edgelag/why?id=3"));
+fn self_hosted_store_gets_all_fixes_and_no_advice() {
+    let why = json(&session_with_stale_read("").call("GET", "/edgelag/why?id=3"));
     assert!(why["changes"].to_string().contains("purge"), "{why}");
     assert_eq!(why["advice"], serde_json::json!([]));
 }
@@ -73,7 +73,7 @@ fn the_owner_of_a_store_gets_all_fixes_and_no_advice() {
 /// two copies on three replicas, the number decides where a key is. The trace has the key encoded,
 /// and no TTL of the scenario has an effect on it.
 #[test]
-fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
+fn explanation_uses_correct_key_and_skips_irrelevant_fixes() {
     let scenario = super::SCENARIO
         .replace(r#"["CDG"]"#, r#"["CDG", "IAD", "SIN"]"#)
         .replace("r = 1", "n = 2, r = 1");

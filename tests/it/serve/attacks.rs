@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
 use super::server::Server;
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// Sends a request with exactly these headers. Returns the whole response.
 fn send(address: &str, request: &str, headers: &str) -> String {
@@ -27,7 +27,7 @@ const ALLOWED: [&str; 5] = [
     "Host: localhost:9\r\nSec-Fetch-Site: none",
     "Host: allowed.example:9",
 ];
-const REFUSED: [&str; 8] = [
+const REJECTED: [&str; 8] = [
     // After DNS rebinding, the page and the server have the same origin.
     "Host: evil.example:9\r\nOrigin: http://evil.example:9\r\nSec-Fetch-Site: same-origin",
     "Host: localhost.evil.example",
@@ -40,62 +40,69 @@ const REFUSED: [&str; 8] = [
     "Host: 127.0.0.1:9\r\nOrigin: http://127.0.0.1:10",
     "Host: 127.0.0.1:9\r\nOrigin: null",
 ];
-const LINK: &str = "Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: document";
+const CROSS_SITE_LINK: &str =
+    "Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: document";
 
-fn is_refused(address: &str, request: &str, headers: &str) -> bool {
+fn is_rejected(address: &str, request: &str, headers: &str) -> bool {
     send(address, request, headers).starts_with("HTTP/1.1 403")
 }
 
 /// Links of other sites may lead to the page, if there is one, but to nothing else.
-fn assert_closed(address: &str, page: Option<&str>, others: &[&str]) {
-    for &request in others.iter().chain(&page) {
+fn assert_blocks_cross_site(address: &str, page: Option<&str>, endpoints: &[&str]) {
+    for &request in endpoints.iter().chain(&page) {
         for headers in ALLOWED {
             assert!(
-                !is_refused(address, request, headers),
+                !is_rejected(address, request, headers),
                 "{request}\n{headers}"
             );
         }
-        for headers in REFUSED {
+        for headers in REJECTED {
             assert!(
-                is_refused(address, request, headers),
+                is_rejected(address, request, headers),
                 "{request}\n{headers}"
             );
         }
 
         let is_page = Some(request) == page;
-        assert_eq!(is_refused(address, request, LINK), !is_page, "{request}");
+        assert_eq!(
+            is_rejected(address, request, CROSS_SITE_LINK),
+            !is_page,
+            "{request}"
+        );
     }
 
-    assert!(send(address, others[0], "Host: evil.example:9").contains("--allow-host evil.example"));
+    assert!(
+        send(address, endpoints[0], "Host: evil.example:9").contains("--allow-host evil.example")
+    );
 }
 
 #[test]
-fn other_sites_cannot_use_the_store() {
+fn store_rejects_cross_site_requests() {
     let server = Server::start("--clock manual --allow-host allowed.example");
     let value = "GET /client/v4/accounts/a/storage/kv/namespaces/kv/values/k";
-    let others = [
+    let endpoints = [
         "GET /k",
         "DELETE /k",
         value,
         "GET /edgelag/log",
         "POST /edgelag/reset?session=a",
     ];
-    assert_closed(&server.address, None, &others);
+    assert_blocks_cross_site(&server.address, None, &endpoints);
 }
 
 #[test]
-fn other_sites_cannot_use_the_playground() {
-    let folder = Folder::empty();
-    let mut play = folder
+fn playground_rejects_cross_site_requests() {
+    let dir = TestDir::empty();
+    let mut play = dir
         .edgelag("play --address 127.0.0.1:0 --allow-host allowed.example")
-        .start();
+        .spawn();
     let line = BufReader::new(play.stdout.take().unwrap())
         .lines()
         .next()
         .unwrap()
         .unwrap();
-    let checked = std::panic::catch_unwind(|| {
-        assert_closed(
+    let result = std::panic::catch_unwind(|| {
+        assert_blocks_cross_site(
             line.trim_start_matches("open "),
             Some("GET /"),
             &["POST /answer"],
@@ -103,11 +110,11 @@ fn other_sites_cannot_use_the_playground() {
     });
     play.kill().unwrap();
     play.wait().unwrap();
-    checked.unwrap();
+    result.unwrap();
 }
 
 #[test]
-fn a_browser_does_not_run_a_value() {
+fn stored_html_is_not_executable() {
     let server = Server::start("--clock manual");
     server.put("CDG", "k", "<!doctype html><script>alert(1)</script>");
     for path in [
@@ -129,13 +136,13 @@ fn a_browser_does_not_run_a_value() {
 
 /// By hand: of two reads in Tokyo, the second is stale.
 #[test]
-fn a_killed_server_leaves_its_log() {
-    let mut server = super::analysis::session_with_a_stale_read("--no-traffic --log log");
+fn log_survives_kill() {
+    let mut server = super::analysis::session_with_stale_read("--no-traffic --log log");
     let messages = server.kill();
     let link = format!(
         r#"stale read of "user123" at NRT (edge-cache): {}/edgelag/why?id=3"#,
         server.address
     );
     assert!(messages.contains(&link), "{messages}");
-    assert_eq!(server.folder.text("log").lines().count(), 4);
+    assert_eq!(server.dir.text("log").lines().count(), 4);
 }

@@ -12,29 +12,31 @@ fn status_line(response: &minreq::Response) -> (u16, &str) {
 
 /// The status of a put of this number of bytes.
 fn put_bytes(server: &Server, location: &str, key: &str, bytes: usize) -> u16 {
-    let request = server.at(location, "PUT", key).with_body(vec![b'x'; bytes]);
+    let request = server
+        .key_request(location, "PUT", key)
+        .with_body(vec![b'x'; bytes]);
     request.send().unwrap().status_code
 }
 
 /// The number of keys in the list that a location gets.
-fn listed_at(server: &Server, location: &str) -> usize {
+fn listed_key_count(server: &Server, location: &str) -> usize {
     let list = json(&server.call_from(location, "GET", "/"));
     list["keys"].as_array().unwrap().len()
 }
 
 /// Requests and responses as recorded from workerd.
 #[test]
-fn a_value_has_metadata_and_expires() {
+fn value_keeps_metadata_and_expires() {
     let server = Server::start(MANUAL);
     let put = server
         .request_from("CDG", "PUT", "/a%20b%2Fc?urlencoded=true&expiration_ttl=60")
         .with_header("CF-KV-Metadata", r#"{"name":"Zoë"}"#);
     assert_eq!(put.with_body("value").send().unwrap().status_code, 200);
 
-    let found = server.get("CDG", "a%20b%2Fc");
-    assert_eq!(found.status_code, 200);
-    assert_eq!(found.as_str().unwrap(), "value");
-    assert_eq!(found.header("CF-KV-Metadata"), Some(r#"{"name":"Zoë"}"#));
+    let response = server.get("CDG", "a%20b%2Fc");
+    assert_eq!(response.status_code, 200);
+    assert_eq!(response.as_str().unwrap(), "value");
+    assert_eq!(response.header("CF-KV-Metadata"), Some(r#"{"name":"Zoë"}"#));
 
     server.advance(59.0);
     assert_eq!(server.get("CDG", "a%20b%2Fc").status_code, 200);
@@ -44,7 +46,7 @@ fn a_value_has_metadata_and_expires() {
 
 /// A `cacheTtl` of 300 s keeps the old value five times as long as the cache of the scenario.
 #[test]
-fn a_read_sets_how_long_the_cache_keeps_the_value() {
+fn read_overrides_cache_ttl() {
     let server = Server::start(MANUAL);
     server.put("CDG", "k", "old");
     let read = server.call_from("NRT", "GET", "/k?urlencoded=true&cache_ttl=300");
@@ -58,7 +60,7 @@ fn a_read_sets_how_long_the_cache_keeps_the_value() {
 }
 
 #[test]
-fn several_keys_are_read_at_once() {
+fn bulk_get_reads_multiple_keys() {
     let server = Server::start(MANUAL);
     server.put("CDG", "b", r#"{"theme":"dark"}"#);
     let read = |query: Value| {
@@ -85,14 +87,14 @@ fn several_keys_are_read_at_once() {
 /// Keys are in the order of their names, and a cursor continues after the last one. Metadata is
 /// text in a string.
 #[test]
-fn keys_are_listed_in_pages() {
+fn key_listing_is_paginated() {
     let server = Server::start(MANUAL);
     for key in ["user:3", "other", "user:1", "user:2"] {
         server.put("CDG", key, "x");
     }
 
     server
-        .at("CDG", "PUT", "user:2")
+        .key_request("CDG", "PUT", "user:2")
         .with_header("CF-KV-Metadata", r#"{"a":1}"#)
         .with_body("x")
         .send()
@@ -117,25 +119,25 @@ fn keys_are_listed_in_pages() {
         true
     );
 
-    server.at("CDG", "DELETE", "other").send().unwrap();
+    server.key_request("CDG", "DELETE", "other").send().unwrap();
     assert_eq!(list("")["keys"].as_array().unwrap().len(), 3);
 }
 
 /// The edge cache of the scenario keeps values for 60 s, and so does each location its lists.
 #[test]
-fn a_list_lacks_new_keys_that_can_be_read() {
+fn cached_listing_omits_new_readable_keys() {
     let server = Server::start(MANUAL);
     server.put("CDG", "a", "x");
-    assert_eq!(listed_at(&server, "NRT"), 1);
+    assert_eq!(listed_key_count(&server, "NRT"), 1);
 
     server.put("CDG", "b", "x");
     server.advance(5.0);
-    assert_eq!(listed_at(&server, "NRT"), 1);
-    assert_eq!(listed_at(&server, "CDG"), 2);
+    assert_eq!(listed_key_count(&server, "NRT"), 1);
+    assert_eq!(listed_key_count(&server, "CDG"), 2);
     assert_eq!(server.get("NRT", "b").status_code, 200);
 
     server.advance(56.0);
-    assert_eq!(listed_at(&server, "NRT"), 2);
+    assert_eq!(listed_key_count(&server, "NRT"), 2);
 }
 
 fn put_with_metadata(
@@ -155,7 +157,7 @@ fn put_with_metadata(
 
 /// The published limits.
 #[test]
-fn limits_are_those_of_workers_kv() {
+fn default_limits_match_workers_kv() {
     let server = Server::start(MANUAL);
     assert_eq!(
         put_with_metadata(&server, "", 25 << 20, 1_024).status_code,
@@ -180,10 +182,14 @@ fn limits_are_those_of_workers_kv() {
 
 /// The scenario limits the writes of a key to one per second, as Workers KV does.
 #[test]
-fn frequent_writes_of_a_key_are_rejected() {
+fn writes_are_rate_limited_per_key() {
     let server = Server::new(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
     server.put("CDG", "k", "1");
-    let rejected = server.at("CDG", "PUT", "k").with_body("2").send().unwrap();
+    let rejected = server
+        .key_request("CDG", "PUT", "k")
+        .with_body("2")
+        .send()
+        .unwrap();
     assert_eq!(status_line(&rejected), (429, "Too Many Requests"));
 
     server.advance(1.0);
@@ -192,7 +198,7 @@ fn frequent_writes_of_a_key_are_rejected() {
 
 /// The limits of the scenario's system replace those of Workers KV.
 #[test]
-fn the_scenario_sets_limits() {
+fn scenario_overrides_workers_kv_limits() {
     let limits = "limits = { value = '1KiB', min_ttl = '5min', source = 'made up' }";
     let server = Server::new(&with_namespace_line(limits), MANUAL);
     assert_eq!(put_bytes(&server, "CDG", "k", 1_024), 200);
@@ -207,7 +213,7 @@ fn the_scenario_sets_limits() {
 
 /// `limits.min_expiry` replaces the 60 s of Workers KV, for both ways to set an expiry.
 #[test]
-fn the_scenario_sets_the_least_expiry() {
+fn scenario_overrides_min_expiry() {
     let limits = "limits = { min_expiry = '10min', source = 'made up' }";
     let server = Server::new(&with_namespace_line(limits), MANUAL);
     let put = |query: &str| server.call_from("CDG", "PUT", &format!("/k?{query}"));
@@ -229,7 +235,7 @@ fn the_scenario_sets_the_least_expiry() {
 
 /// Only keys that exist count: not replaced values, deleted keys, or missing keys that were read.
 #[test]
-fn a_full_namespace_rejects_further_keys() {
+fn full_namespace_rejects_new_keys() {
     let limits = "limits = { keys = 2, source = 'made up' }";
     let server = Server::new(&with_namespace_line(limits), MANUAL);
     assert_eq!(server.get("CDG", "missing").status_code, 404);
@@ -237,13 +243,17 @@ fn a_full_namespace_rejects_further_keys() {
         server.put("CDG", key, "x");
     }
 
-    let rejected = server.at("CDG", "PUT", "c").with_body("x").send().unwrap();
+    let rejected = server
+        .key_request("CDG", "PUT", "c")
+        .with_body("x")
+        .send()
+        .unwrap();
     assert_eq!(
         status_line(&rejected),
         (507, "The namespace would have 3 keys; the limit is 2.")
     );
 
-    server.at("CDG", "DELETE", "b").send().unwrap();
+    server.key_request("CDG", "DELETE", "b").send().unwrap();
     server.put("CDG", "c", "x");
 }
 
@@ -256,7 +266,7 @@ fn size_in_tokyo(server: &Server) -> usize {
 /// KV Instant has no caches, whatever `cacheTtl` says. A namespace takes one write a second, and
 /// 1 MB in all (blog.cloudflare.com/workers-kv-instant, 2026-10-01).
 #[test]
-fn kv_instant_is_fresh_soon_and_has_its_own_limits() {
+fn kv_instant_skips_caching_and_enforces_its_limits() {
     let server = Server::new("extends = 'cards/workers-kv-instant.toml'", MANUAL);
     let put = |key: &str, bytes: usize| put_bytes(&server, "FRA", key, bytes);
     assert_eq!(put("a", 1), 200);
@@ -275,11 +285,11 @@ fn kv_instant_is_fresh_soon_and_has_its_own_limits() {
 
 /// Each location has its own port, in the order of the scenario.
 #[test]
-fn a_port_stands_for_a_location() {
+fn port_selects_location() {
     let server = Server::start("--clock manual --no-traffic --port-per-location");
-    assert_eq!(server.ports.len(), 2);
+    assert_eq!(server.location_addresses.len(), 2);
     server.put("CDG", "k", "old");
-    for (address, latency) in server.ports.iter().zip(["0", "100"]) {
+    for (address, latency) in server.location_addresses.iter().zip(["0", "100"]) {
         let response = minreq::get(format!("http://{address}/k")).send().unwrap();
         assert_eq!(response.header("EL-Latency-Ms"), Some(latency));
     }

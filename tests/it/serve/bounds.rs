@@ -5,13 +5,13 @@ use std::net::TcpStream;
 
 use super::SCENARIO;
 use super::server::{MANUAL, Server, json};
-use crate::edgelag::until;
+use crate::edgelag::wait_until;
 
 const MIB: usize = 1 << 20;
 const MAIN_SESSION: &str = "";
 
 /// Sends a request or its beginning. Dropping the connection abandons it.
-fn begin(server: &Server, request: &str) -> TcpStream {
+fn start_request(server: &Server, request: &str) -> TcpStream {
     let mut stream = TcpStream::connect(server.address.trim_start_matches("http://")).unwrap();
     stream.write_all(request.as_bytes()).unwrap();
     stream
@@ -38,7 +38,7 @@ fn server_with_memory(limit: &str) -> Server {
 /// Puts a value into a session. Returns the status.
 fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
     server
-        .at("CDG", "PUT", key)
+        .key_request("CDG", "PUT", key)
         .with_header("EL-Session", session)
         .with_body(vec![b'x'; bytes])
         .send()
@@ -48,15 +48,15 @@ fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
 
 /// Puts each value into a session of its own. The session `further` then finds no room.
 #[track_caller]
-fn assert_room_for_exactly(server: &Server, values: usize, bytes: usize) {
-    for session in 0..values {
+fn assert_capacity(server: &Server, count: usize, bytes: usize) {
+    for session in 0..count {
         assert_eq!(put(server, &session.to_string(), "k", bytes), 200);
     }
     assert_eq!(put(server, "further", "k", bytes), 507);
 }
 
 #[track_caller]
-fn assert_refused_for_memory(response: &minreq::Response) {
+fn assert_out_of_memory(response: &minreq::Response) {
     let reason = &response.reason_phrase;
     assert_eq!(response.status_code, 503, "{reason}");
     assert!(reason.contains("limits.memory"), "{reason}");
@@ -81,18 +81,18 @@ fn explain_stale_read_after(server: &Server, seconds: f64) -> minreq::Response {
 }
 
 /// Asks to advance by 80,000 s, and waits until the first second has passed.
-fn begin_long_advance(server: &Server) -> TcpStream {
+fn start_long_advance(server: &Server) -> TcpStream {
     let request = "POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n";
-    let advance = begin(server, request);
-    until("time advances", || now(server) > 1.0);
+    let advance = start_request(server, request);
+    wait_until("time advances", || now(server) > 1.0);
     advance
 }
 
 #[test]
-fn a_long_advance_blocks_neither_requests_nor_the_end() {
+fn long_advance_does_not_block_requests_or_shutdown() {
     let server = busy_server();
     server.put("CDG", "k", "value");
-    let _advance = begin_long_advance(&server);
+    let _advance = start_long_advance(&server);
 
     assert_eq!(server.get("NRT", "k").as_str().unwrap(), "value");
     assert!(now(&server) < 40_000.0);
@@ -100,25 +100,25 @@ fn a_long_advance_blocks_neither_requests_nor_the_end() {
 }
 
 #[test]
-fn an_abandoned_advance_stops_and_its_remaining_time_never_passes() {
+fn disconnect_cancels_remaining_advance() {
     let server = busy_server();
     server.put("CDG", "k", "value");
-    let advance = begin_long_advance(&server);
+    let advance = start_long_advance(&server);
     drop(advance);
 
-    until("time stops", || {
+    wait_until("time stops", || {
         let before = now(&server);
         now(&server) == before
     });
-    let stopped = now(&server);
-    assert!(stopped < 80_000.0, "{stopped}");
+    let stopped_at = now(&server);
+    assert!(stopped_at < 80_000.0, "{stopped_at}");
 
     server.advance(1.0);
-    assert!((now(&server) - stopped - 1.0).abs() < 1e-6);
+    assert!((now(&server) - stopped_at - 1.0).abs() < 1e-6);
 }
 
 #[test]
-fn an_advance_by_years_is_refused_or_costs_nothing() {
+fn huge_advance_is_rejected_or_instant() {
     let decades = "/edgelag/advance?seconds=1e9";
     let one_day = Server::start("--clock manual");
     assert_eq!(one_day.call("POST", decades).status_code, 503);
@@ -133,12 +133,12 @@ fn an_advance_by_years_is_refused_or_costs_nothing() {
 /// A put that waited for the stalled uploads would end only after their time-out. So they are
 /// still open if it has not waited.
 #[test]
-fn stalled_uploads_delay_no_other_put() {
+fn stalled_uploads_do_not_block_other_puts() {
     for length in ["Content-Length: 20000000", "Transfer-Encoding: chunked"] {
         let server = Server::start(MANUAL);
         let head =
             format!("PUT /stalled HTTP/1.1\r\nEL-Location: CDG\r\n{length}\r\n\r\nffff\r\nx");
-        let stalled: Vec<TcpStream> = (0..16).map(|_| begin(&server, &head)).collect();
+        let stalled: Vec<TcpStream> = (0..16).map(|_| start_request(&server, &head)).collect();
         // The server has seen the uploads when it answers a later request.
         now(&server);
 
@@ -155,21 +155,21 @@ fn stalled_uploads_delay_no_other_put() {
 
 /// Values may take half of the memory: here 50 MiB, or 12 values of 4 MiB.
 #[test]
-fn all_sessions_share_the_room_for_values() {
+fn sessions_share_value_budget() {
     let server = server_with_memory("100MiB");
-    assert_room_for_exactly(&server, 12, 4 * MIB);
+    assert_capacity(&server, 12, 4 * MIB);
     assert_eq!(put(&server, "further", "small", 1), 200);
 
     reset(&server, "0");
-    until("room", || put(&server, "further", "k", 4 * MIB) == 200);
+    wait_until("room", || put(&server, "further", "k", 4 * MIB) == 200);
 }
 
 /// 40 values of 25 MiB fit into 1 GiB.
 #[test]
 #[ignore = "slow"]
-fn the_values_of_all_sessions_have_at_most_1_gib() {
+fn total_value_size_is_capped_at_1_gib() {
     let server = Server::start(MANUAL);
-    assert_room_for_exactly(&server, 40, 25 * MIB);
+    assert_capacity(&server, 40, 25 * MIB);
 }
 
 /// Reads 100 keys of about 500 bytes in the session `reads`. Each round has other keys.
@@ -185,46 +185,46 @@ fn read_long_keys(server: &Server, round: usize) -> minreq::Response {
 /// Reads store no value, but their keys stay in logs and recordings.
 #[test]
 #[ignore = "slow"]
-fn reads_cannot_fill_the_memory() {
+fn reads_cannot_exhaust_memory() {
     let server = server_with_memory("20MiB");
-    let refused = (0..400)
+    let rejection = (0..400)
         .map(|round| read_long_keys(&server, round))
         .find(|response| response.status_code != 200)
         .expect("the limit holds");
-    assert_refused_for_memory(&refused);
+    assert_out_of_memory(&rejection);
 
     reset(&server, "reads");
-    until("room", || put(&server, MAIN_SESSION, "k", 1) == 200);
+    wait_until("room", || put(&server, MAIN_SESSION, "k", 1) == 200);
 }
 
 /// Each request has 100 bytes, and its response 5 MB, which the client never reads.
 #[test]
 #[ignore = "slow"]
-fn unread_responses_cannot_fill_the_memory() {
+fn unread_responses_cannot_exhaust_memory() {
     let server = server_with_memory("60MiB");
     assert_eq!(put(&server, MAIN_SESSION, "k", 5_000_000), 200);
 
     let request = "POST /bulk/get HTTP/1.1\r\nEL-Location: CDG\r\nContent-Length: 14\r\n\r\n\
                    {\"keys\":[\"k\"]}";
     let mut unread = Vec::new();
-    let mut is_refused = false;
-    while !is_refused && unread.len() < 100 {
-        let stream = begin(&server, request);
+    let mut is_rejected = false;
+    while !is_rejected && unread.len() < 100 {
+        let stream = start_request(&server, request);
         let mut status = [0; 12];
         stream.peek(&mut status).unwrap();
-        is_refused = &status == b"HTTP/1.1 503";
+        is_rejected = &status == b"HTTP/1.1 503";
         unread.push(stream);
     }
-    assert!(is_refused);
+    assert!(is_rejected);
 
     drop(unread);
-    until("room", || put(&server, MAIN_SESSION, "small", 1) == 200);
+    wait_until("room", || put(&server, MAIN_SESSION, "small", 1) == 200);
 }
 
 /// The session does not record closed loops, so it stays small. Its replay records their 300,000
 /// operations, and does not fit.
 #[test]
-fn an_explanation_cannot_fill_the_memory() {
+fn explanation_cannot_exhaust_memory() {
     let closed_loops = SCENARIO.replace(
         r#"arrivals.poisson = "1/s""#,
         "arrivals.closed = { clients = 100, think = '10ms' }",
@@ -234,8 +234,8 @@ fn an_explanation_cannot_fill_the_memory() {
         "--clock manual",
     );
 
-    let refused = explain_stale_read_after(&server, 30.0);
-    assert_refused_for_memory(&refused);
+    let rejection = explain_stale_read_after(&server, 30.0);
+    assert_out_of_memory(&rejection);
 
     assert_eq!(put(&server, MAIN_SESSION, "1", 1), 200);
 }
@@ -243,7 +243,7 @@ fn an_explanation_cannot_fill_the_memory() {
 /// All 100 keys exist, so 11 s have about 220,000 reads.
 #[test]
 #[ignore = "slow"]
-fn a_read_of_a_long_session_is_explained_without_fixes() {
+fn long_session_explanation_skips_fixes() {
     let why = json(&explain_stale_read_after(&busy_server(), 11.0));
     let heading = why["heading"].to_string();
     assert!(heading.contains("an edge cache"), "{why}");

@@ -7,7 +7,7 @@ use std::time::Duration;
 use rand::RngExt;
 
 use edgelag_base::Rng;
-use edgelag_fuzz_support::{damage_text, for_each_seed, one_of};
+use edgelag_fuzz_support::{corrupt_text, for_each_seed, one_of};
 
 use super::server::{MANUAL, Server};
 
@@ -61,26 +61,36 @@ const VALUES: [&str; 14] = [
 const LOCATIONS: [&str; 3] = ["FRA", "NRT", "Sydney"];
 
 /// How long to wait for a response that must come.
-const PATIENCE: Duration = Duration::from_mins(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_mins(1);
 /// How long to wait for other responses. The server waits for the rest of a request that was cut
 /// off.
-const SHORT_WAIT: Duration = Duration::from_millis(200);
+const FUZZ_TIMEOUT: Duration = Duration::from_millis(200);
 
 #[test]
 #[ignore = "slow"]
-fn no_request_causes_an_internal_error_or_ends_the_session() {
+fn fuzzed_requests_never_cause_500_or_end_session() {
     for_each_seed(60, |rng| {
         let server = Server::new("extends = 'cards/workers-kv.toml'", MANUAL);
         let address = server.address.trim_start_matches("http://");
 
         for _ in 0..rng.random_range(1..=20) {
             let bytes = random_request(rng);
-            let response = send(address, &bytes, SHORT_WAIT);
-            let clock = send(address, &request("GET /edgelag/clock", "", "FRA"), PATIENCE);
+            let response = send(address, &bytes, FUZZ_TIMEOUT);
+            let clock = send(
+                address,
+                &request("GET /edgelag/clock", "", "FRA"),
+                RESPONSE_TIMEOUT,
+            );
 
-            let sent = bytes.escape_ascii();
-            assert!(!response.starts_with("HTTP/1.1 500"), "{sent}\n{response}");
-            assert!(clock.starts_with("HTTP/1.1 200"), "after {sent}\n{clock}");
+            let escaped_request = bytes.escape_ascii();
+            assert!(
+                !response.starts_with("HTTP/1.1 500"),
+                "{escaped_request}\n{response}"
+            );
+            assert!(
+                clock.starts_with("HTTP/1.1 200"),
+                "after {escaped_request}\n{clock}"
+            );
         }
     });
 }
@@ -89,11 +99,11 @@ fn no_request_causes_an_internal_error_or_ends_the_session() {
 fn send(address: &str, request: &[u8], timeout: Duration) -> String {
     let mut response = Vec::new();
     // The caller detects a failure from the missing response.
-    let _ = exchange(address, request, timeout, &mut response);
+    let _ = try_send(address, request, timeout, &mut response);
     String::from_utf8_lossy(&response).into_owned()
 }
 
-fn exchange(
+fn try_send(
     address: &str,
     request: &[u8],
     timeout: Duration,
@@ -109,19 +119,19 @@ fn exchange(
 /// One of `REQUESTS` with random values, and sometimes with damaged bytes.
 fn random_request(rng: &mut Rng) -> Vec<u8> {
     let (line, body) = *one_of(&REQUESTS, rng);
-    let line = with_values(line, rng);
-    let body = with_values(body, rng);
+    let line = fill_template(line, rng);
+    let body = fill_template(body, rng);
     let location = *one_of(&LOCATIONS, rng);
 
     let mut bytes = request(&line, &body, location);
     if rng.random_bool(0.3) {
-        damage_text(&mut bytes, rng);
+        corrupt_text(&mut bytes, rng);
     }
     bytes
 }
 
 /// Replaces each `@` by one of `VALUES`.
-fn with_values(template: &str, rng: &mut Rng) -> String {
+fn fill_template(template: &str, rng: &mut Rng) -> String {
     let mut text = template.to_owned();
     while text.contains('@') {
         let value = *one_of(&VALUES, rng);

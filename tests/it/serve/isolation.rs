@@ -6,7 +6,7 @@ use super::server::{MANUAL, Server, json};
 /// The status of a request for the key `k` in a session.
 fn status_in(server: &Server, session: &str, method: &str) -> u16 {
     let request = server
-        .at("CDG", method, "k")
+        .key_request("CDG", method, "k")
         .with_header("EL-Session", session);
     request.send().unwrap().status_code
 }
@@ -21,7 +21,7 @@ fn advance_session(server: &Server, session: &str, seconds: u32) -> f64 {
 /// The scenario has one namespace, which stands for all. The replay must keep their keys apart,
 /// too: its last read misses the first version of its key.
 #[test]
-fn each_name_of_a_namespace_has_its_own_keys() {
+fn namespace_names_have_separate_keys() {
     let server = Server::start(MANUAL);
     let send = |namespace: &str, method: &str, path: &str, body: &str| {
         server
@@ -52,7 +52,7 @@ fn each_name_of_a_namespace_has_its_own_keys() {
 }
 
 #[test]
-fn each_session_has_its_own_values_and_clock() {
+fn sessions_have_separate_values_and_clocks() {
     let server = Server::start(MANUAL);
 
     status_in(&server, "a", "PUT");
@@ -71,7 +71,7 @@ fn each_session_has_its_own_values_and_clock() {
 
 /// 256 named sessions live at most. Tests that never end theirs must not fill the server.
 #[test]
-fn the_session_that_was_not_used_for_longest_ends() {
+fn evicts_least_recently_used_session() {
     let server = Server::start("--clock manual");
     server.put("CDG", "k", "main");
     for session in 0..256 {
@@ -90,7 +90,7 @@ fn the_session_that_was_not_used_for_longest_ends() {
 /// that take over a number are never "not found" in Tokyo, where simulated clients had read the
 /// earlier key. One key stays all the time.
 #[test]
-fn keys_that_are_gone_do_not_count() {
+fn dead_key_ids_are_recycled() {
     let server = Server::new(&SCENARIO.replace("\"1/s\"", "\"5/s\""), "--clock manual");
     server.put("CDG", "lasting", "value");
 
@@ -122,7 +122,7 @@ fn keys_that_are_gone_do_not_count() {
 /// must be kept.
 #[test]
 #[ignore = "slow"]
-fn replaced_values_do_not_count() {
+fn overwritten_values_are_freed() {
     let server = Server::start(MANUAL);
     server.put("CDG", "other", "old");
     let cached = server.call_from("NRT", "GET", "/other?cache_ttl=600");
@@ -143,7 +143,7 @@ fn replaced_values_do_not_count() {
 /// A Worker computes `expiration` from `Date.now()`, which does not follow the clock of the
 /// session.
 #[test]
-fn an_expiration_counts_from_the_real_time() {
+fn expiration_is_relative_to_wall_clock() {
     let server = Server::start(MANUAL);
     server.advance(10_000.0);
     #[allow(clippy::disallowed_methods, reason = "the real time is what is tested")]
@@ -167,7 +167,7 @@ fn an_expiration_counts_from_the_real_time() {
 /// Caches keep lists and values for 60 s, and each try takes 0.1 s.
 #[test]
 #[ignore = "slow"]
-fn a_loop_that_waits_for_a_change_ends() {
+fn polling_loop_terminates() {
     for (path, change) in [("/", "second"), ("/first", "first")] {
         let server = Server::start(MANUAL);
         let read = || server.call_from("NRT", "GET", path).into_bytes();
@@ -175,7 +175,7 @@ fn a_loop_that_waits_for_a_change_ends() {
         server.put("CDG", "first", "old");
         let old = read();
         server.put("CDG", change, "new");
-        let tries = (0..1_000).position(|_| read() != old);
-        assert!(matches!(tries, Some(598..=601)), "{path}: {tries:?}");
+        let polls = (0..1_000).position(|_| read() != old);
+        assert!(matches!(polls, Some(598..=601)), "{path}: {polls:?}");
     }
 }

@@ -8,7 +8,7 @@ use snapbox::str;
 
 use super::SCENARIO;
 use super::server::{MANUAL, Server, json};
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 fn connect(server: &Server) -> TcpStream {
     TcpStream::connect(server.address.strip_prefix("http://").unwrap()).unwrap()
@@ -17,7 +17,7 @@ fn connect(server: &Server) -> TcpStream {
 /// Eight clients at a time, each with its own keys: each response belongs to its request.
 #[test]
 #[ignore = "slow"]
-fn concurrent_requests_get_their_own_answers() {
+fn concurrent_requests_get_matching_responses() {
     // At this pace, the default duration of a day would end the session after 86 s.
     let server = Server::start("--clock 1000x --duration 100d --no-traffic");
     thread::scope(|scope| {
@@ -45,7 +45,7 @@ fn concurrent_requests_get_their_own_answers() {
 /// served.
 #[test]
 #[ignore = "slow"]
-fn broken_clients_do_not_disturb_others() {
+fn broken_clients_do_not_block_others() {
     let server = Server::start(MANUAL);
     server.put("CDG", "large", &"x".repeat(20 << 20));
     let broken: Vec<TcpStream> = (0..200)
@@ -70,12 +70,12 @@ fn broken_clients_do_not_disturb_others() {
 /// Connections without requests stay open, and do not keep others waiting.
 #[test]
 #[ignore = "slow"]
-fn many_connections_can_be_idle() {
+fn idle_connections_stay_open_without_blocking_others() {
     let server = Server::start(MANUAL);
     let mut idle: Vec<TcpStream> = (0..700).map(|_| connect(&server)).collect();
     server.put("CDG", "k", "value");
-    for at in [0, 699] {
-        let stream = &mut idle[at];
+    for index in [0, 699] {
+        let stream = &mut idle[index];
         stream
             .write_all(b"GET /k HTTP/1.1\r\nEL-Location: CDG\r\n\r\n")
             .unwrap();
@@ -87,7 +87,7 @@ fn many_connections_can_be_idle() {
 
 /// A request whose head is longer than the limit gets an error.
 #[test]
-fn endless_heads_are_rejected() {
+fn rejects_oversized_headers() {
     let server = Server::start(MANUAL);
     let mut stream = connect(&server);
     let head = format!("GET /k HTTP/1.1\r\nA: {}\r\n\r\n", "a".repeat(200 << 10));
@@ -104,9 +104,9 @@ fn endless_heads_are_rejected() {
 
 /// Errors in arguments and scenarios that cannot be served.
 #[test]
-fn what_cannot_be_served_is_explained() {
-    let folder = Folder::with_small();
-    folder
+fn reports_invalid_arguments_and_unsupported_scenarios() {
+    let dir = TestDir::with_small();
+    dir
         .edgelag("serve small.toml --clock fast")
         .run()
         .exits(2)
@@ -117,7 +117,7 @@ For more information, try '--help'.
 
 "#]]);
 
-    let sweep = folder
+    let sweep = dir
         .edgelag("serve small.toml")
         .set("sweep.seed=[1,2]")
         .run()
@@ -132,15 +132,15 @@ error: `serve` needs a single system, but the scenario has 2 cases
 /// Simulated clients of a session only read single keys. So flows are rejected, and what follows a
 /// write is left out with the writes.
 #[test]
-fn flows_are_no_background_traffic() {
+fn rejects_flows_as_background_traffic() {
     let flow = SCENARIO.replace(
         r#"namespace = "kv""#,
         r#"steps = [{ write = "kv" }, { read = "kv" }]"#,
     );
     let flow = format!("minimize = 'flow_time.p99{{client=\"users\"}}'\n{flow}");
-    let folder = Folder::empty().file("s.toml", &flow);
-    let refused = folder.edgelag("serve s.toml").run().exits(2);
-    refused.stderr_eq(str![[r#"
+    let dir = TestDir::empty().file("s.toml", &flow);
+    let output = dir.edgelag("serve s.toml").run().exits(2);
+    output.stderr_eq(str![[r#"
 error: clients `users` have `steps`, which `serve` does not simulate
   = help: remove all simulated clients: --no-traffic
 
@@ -151,11 +151,15 @@ error: clients `users` have `steps`, which `serve` does not simulate
 /// The put needs 100 ms, and the session ends after 10 ms.
 #[test]
 #[ignore = "slow"]
-fn an_operation_across_the_end_is_answered() {
+fn operation_spanning_session_end_gets_response() {
     let server = Server::start("--clock manual --no-traffic --duration 100s");
     server.advance(99.99);
     server.call("POST", "/edgelag/clock?pace=0.01x");
-    let status = server.at("NRT", "PUT", "k").send().unwrap().status_code;
+    let status = server
+        .key_request("NRT", "PUT", "k")
+        .send()
+        .unwrap()
+        .status_code;
     assert!(
         [200, 503].contains(&status),
         "503 if the request comes late, not {status}"

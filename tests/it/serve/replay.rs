@@ -21,12 +21,12 @@ fn busy_session(options: &str) -> Server {
         server.put(writer, &format!("k%20{}", round % 4), "x");
         server.get("NRT", "k%200");
 
-        let long = server.call_from("NRT", "GET", "/k%201?cache_ttl=300");
-        assert!(matches!(long.status_code, 200 | 404));
+        let long_ttl_read = server.call_from("NRT", "GET", "/k%201?cache_ttl=300");
+        assert!(matches!(long_ttl_read.status_code, 200 | 404));
 
         server.get("CDG", "k%201");
         if round % 7 == 0 {
-            server.at("CDG", "DELETE", "k%200").send().unwrap();
+            server.key_request("CDG", "DELETE", "k%200").send().unwrap();
         }
         server.advance(9.0);
     }
@@ -35,12 +35,12 @@ fn busy_session(options: &str) -> Server {
 }
 
 /// The operations of the clients `users` in Paris, the first location, as texts.
-fn users_in_paris(text: &str, trace: &str) -> Vec<String> {
+fn paris_user_ops(text: &str, trace: &str) -> Vec<String> {
     let case = &load_with_file(text, trace).cases[0];
     first_history(case)
         .records
         .iter()
-        .filter(|record| case.populations[record.client.population].name == "users")
+        .filter(|record| case.client_groups[record.client.client_group].name == "users")
         .filter(|record| record.location.index() == 0)
         .map(|record| format!("{record:?}"))
         .collect()
@@ -50,26 +50,29 @@ fn users_in_paris(text: &str, trace: &str) -> Vec<String> {
 /// warm, so the recording contains them, too.
 #[test]
 #[ignore = "slow"]
-fn a_session_is_replayed_with_and_without_simulated_clients() {
-    let with = assert_replay_is_equal("");
-    let without = assert_replay_is_equal("--no-traffic");
-    assert_ne!(with, without, "the clients change what others read");
+fn replay_matches_with_and_without_background_traffic() {
+    let with_traffic = assert_replay_matches("");
+    let without_traffic = assert_replay_matches("--no-traffic");
+    assert_ne!(
+        with_traffic, without_traffic,
+        "the clients change what others read"
+    );
 }
 
 /// Compares the last stale reads in the log of a session with their explanations, which come from
 /// the replay. Returns the version and the latency of each operation.
-fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
+fn assert_replay_matches(options: &str) -> Vec<(Value, Value)> {
     let server = busy_session(options);
     let log = json(&server.call("GET", "/edgelag/log"));
     let log = log.as_array().unwrap();
 
-    let old_values: Vec<&Value> = log
+    let stale_reads: Vec<&Value> = log
         .iter()
         .filter(|entry| entry["stale"] == true && entry["found"] == true)
         .collect();
-    assert!(old_values.len() >= 3, "the session has stale reads");
+    assert!(stale_reads.len() >= 3, "the session has stale reads");
 
-    for read in old_values.iter().rev().take(3) {
+    for read in stale_reads.iter().rev().take(3) {
         let path = format!("/edgelag/why?id={}", read["id"]);
         let why = json(&server.call("GET", &path));
         let time = format!(" at {:.3} s", read["at"].as_f64().unwrap());
@@ -84,12 +87,12 @@ fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
 /// Simulated clients have their own random numbers. In Paris, where the replica is, reads from
 /// outside in Tokyo change nothing for them.
 #[test]
-fn operations_from_outside_do_not_change_the_random_numbers_of_clients() {
+fn external_operations_do_not_perturb_client_rng() {
     let rows: String = (0..100)
         .map(|second| format!("{second},k{},NRT\n", second % 10))
         .collect();
     let trace = format!("time,key,location\n{rows}");
-    let outside = indoc! {r#"
+    let external_client = indoc! {r#"
 
         [client."outside kv"]
         at = ["CDG", "NRT"]
@@ -97,10 +100,10 @@ fn operations_from_outside_do_not_change_the_random_numbers_of_clients() {
         trace.file = "t.csv"
     "#};
 
-    let alone = users_in_paris(SCENARIO, &trace);
-    assert!(alone.len() > 500);
+    let baseline = paris_user_ops(SCENARIO, &trace);
+    assert!(baseline.len() > 500);
     assert_eq!(
-        users_in_paris(&format!("{SCENARIO}{outside}"), &trace),
-        alone
+        paris_user_ops(&format!("{SCENARIO}{external_client}"), &trace),
+        baseline
     );
 }

@@ -28,7 +28,7 @@ fn call(server: &Server, method: &str, path: &str, body: &str) -> Response {
 
 /// The commands `wrangler kv key` and `wrangler kv bulk`, by their recorded requests.
 #[test]
-fn keys_are_put_read_listed_and_deleted() {
+fn put_get_list_and_delete() {
     let server = Server::start(MANUAL);
     let put = call(&server, "PUT", "/values/user123?expiration_ttl=600", "{}");
     assert_eq!(put.body["success"], true);
@@ -46,16 +46,16 @@ fn keys_are_put_read_listed_and_deleted() {
     let metadata = call(&server, "GET", "/metadata/a", "");
     assert_eq!(metadata.body["result"], json!({ "n": 1 }));
 
-    let several = call(&server, "POST", "/bulk/get", r#"{"keys":["b","none"]}"#);
+    let bulk_get = call(&server, "POST", "/bulk/get", r#"{"keys":["b","none"]}"#);
     assert_eq!(
-        several.body["result"]["values"],
+        bulk_get.body["result"]["values"],
         json!({ "b": "B", "none": null })
     );
 
     let query = json!({ "keys": ["a"], "type": "text", "withMetadata": true });
-    let described = call(&server, "POST", "/bulk/get", &query.to_string());
+    let with_metadata = call(&server, "POST", "/bulk/get", &query.to_string());
     assert_eq!(
-        described.body["result"]["values"],
+        with_metadata.body["result"]["values"],
         json!({ "a": { "value": "hi", "metadata": { "n": 1 } } })
     );
 
@@ -75,7 +75,7 @@ fn keys_are_put_read_listed_and_deleted() {
 
 /// wrangler asks for a new login after the code 10000, so other failures have other codes.
 #[test]
-fn a_rejected_write_is_no_failed_login() {
+fn rejected_write_is_not_auth_error() {
     let server = Server::new(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
     assert_eq!(call(&server, "PUT", "/values/k", "1").status, 200);
 
@@ -86,7 +86,7 @@ fn a_rejected_write_is_no_failed_login() {
 
 /// `wrangler kv key put --metadata` sends a form.
 #[test]
-fn a_form_contains_value_and_metadata() {
+fn multipart_put_stores_value_and_metadata() {
     let server = Server::start(MANUAL);
     let form = "--b\r\nContent-Disposition: form-data; name=\"value\"\r\n\r\nlight\r\n--b\r\n\
                 Content-Disposition: form-data; name=\"metadata\"\r\n\r\n{\"v\":2}\r\n--b--\r\n";
@@ -97,11 +97,11 @@ fn a_form_contains_value_and_metadata() {
     assert_eq!(put.send().unwrap().status_code, 200);
 
     let id = NAMESPACE.rsplit('/').next().unwrap();
-    let found = server
-        .at("CDG", "GET", "k")
+    let response = server
+        .key_request("CDG", "GET", "k")
         .with_header("EL-Namespace", id)
         .send()
         .unwrap();
-    assert_eq!(found.as_str().unwrap(), "light");
-    assert_eq!(found.header("CF-KV-Metadata"), Some(r#"{"v":2}"#));
+    assert_eq!(response.as_str().unwrap(), "light");
+    assert_eq!(response.header("CF-KV-Metadata"), Some(r#"{"v":2}"#));
 }

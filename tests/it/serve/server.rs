@@ -7,17 +7,17 @@ use minreq::{Method, Request, Response};
 use serde_json::Value;
 
 use super::SCENARIO;
-use crate::edgelag::{Folder, signal};
+use crate::edgelag::{TestDir, signal};
 
 /// The options for a server in which only the test makes time pass and sends requests.
 pub(crate) const MANUAL: &str = "--clock manual --no-traffic";
 
 /// A running server, which ends with the test.
 pub(crate) struct Server {
-    pub(crate) folder: Folder,
+    pub(crate) dir: TestDir,
     pub(crate) address: String,
     /// The address for each location in the order of the scenario, with `--port-per-location`.
-    pub(crate) ports: Vec<String>,
+    pub(crate) location_addresses: Vec<String>,
     child: Child,
 }
 
@@ -29,36 +29,36 @@ impl Server {
 
     /// Serves a scenario on free ports.
     pub(crate) fn new(scenario: &str, options: &str) -> Server {
-        let folder = Folder::empty().file("live.toml", scenario);
-        let command = folder.edgelag(&format!("serve live.toml --address 127.0.0.1:0 {options}"));
-        let mut child = command.start();
+        let dir = TestDir::empty().file("live.toml", scenario);
+        let command = dir.edgelag(&format!("serve live.toml --address 127.0.0.1:0 {options}"));
+        let mut child = command.spawn();
         let mut output = BufReader::new(child.stdout.take().expect("it is a pipe")).lines();
-        let first = output.next().and_then(Result::ok).unwrap_or_default();
-        let Some(address) = first
+        let first_line = output.next().and_then(Result::ok).unwrap_or_default();
+        let Some(address) = first_line
             .trim_start_matches("# ")
             .strip_prefix("listening on ")
             .map(str::to_owned)
         else {
             let output = child.wait_with_output().unwrap();
-            panic!("{first}\n{}", String::from_utf8_lossy(&output.stderr));
+            panic!("{first_line}\n{}", String::from_utf8_lossy(&output.stderr));
         };
 
-        let mut ports = Vec::new();
+        let mut location_addresses = Vec::new();
         if options.contains("--port-per-location") {
             for line in output.map_while(Result::ok) {
                 if line == "  sockets = [" {
                     break;
                 }
                 if let Some((_, rest)) = line.split_once("address = \"") {
-                    ports.push(rest.split('"').next().unwrap().to_owned());
+                    location_addresses.push(rest.split('"').next().unwrap().to_owned());
                 }
             }
         }
 
         Server {
-            folder,
+            dir,
             address,
-            ports,
+            location_addresses,
             child,
         }
     }
@@ -96,12 +96,12 @@ impl Server {
     }
 
     /// The binding's request for a key.
-    pub(crate) fn at(&self, location: &str, method: &str, key: &str) -> Request {
+    pub(crate) fn key_request(&self, location: &str, method: &str, key: &str) -> Request {
         self.request_from(location, method, &format!("/{key}?urlencoded=true"))
     }
 
     pub(crate) fn get(&self, location: &str, key: &str) -> Response {
-        self.at(location, "GET", key)
+        self.key_request(location, "GET", key)
             .send()
             .expect("the server answers")
     }
@@ -109,7 +109,7 @@ impl Server {
     #[track_caller]
     pub(crate) fn put(&self, location: &str, key: &str, value: &str) {
         let response = self
-            .at(location, "PUT", key)
+            .key_request(location, "PUT", key)
             .with_body(value)
             .send()
             .expect("the server answers");
@@ -128,10 +128,10 @@ impl Server {
     }
 
     /// Ends the server as a user does, and returns its folder.
-    pub(crate) fn stop(mut self) -> Folder {
+    pub(crate) fn stop(mut self) -> TestDir {
         signal(self.child.id(), "-INT");
         assert_eq!(self.child.wait().unwrap().code(), Some(130));
-        std::mem::replace(&mut self.folder, Folder::empty())
+        std::mem::replace(&mut self.dir, TestDir::empty())
     }
 }
 

@@ -26,23 +26,23 @@ impl Drop for Workers {
 
 /// The configuration of workerd: at each of two locations a Worker, its socket, and the port of the
 /// server as its KV namespace.
-fn configuration(server: &Server, embed: &str) -> String {
+fn workerd_config(server: &Server, embed: &str) -> String {
     let mut services = String::new();
     let mut sockets = String::new();
     let mut workers = String::new();
-    for (at, store) in server.ports[..2].iter().enumerate() {
+    for (index, store) in server.location_addresses[..2].iter().enumerate() {
         services += &formatdoc! {r#"
-            (name = "w{at}", worker = .worker{at}),
-            (name = "kv{at}", external = (address = "{store}", http = ())),
+            (name = "w{index}", worker = .worker{index}),
+            (name = "kv{index}", external = (address = "{store}", http = ())),
         "#};
         sockets += &formatdoc! {r#"
-            (name = "s{at}", address = "127.0.0.1:0", http = (), service = "w{at}"),
+            (name = "s{index}", address = "127.0.0.1:0", http = (), service = "w{index}"),
         "#};
         workers += &formatdoc! {r#"
-            const worker{at} :Workerd.Worker = (
+            const worker{index} :Workerd.Worker = (
               {embed},
               compatibilityDate = "2023-01-01",
-              bindings = [(name = "MY_KV_NAMESPACE", kvNamespace = "kv{at}")]
+              bindings = [(name = "MY_KV_NAMESPACE", kvNamespace = "kv{index}")]
             );
         "#};
     }
@@ -58,15 +58,15 @@ impl Workers {
     /// Starts a Worker at each location, with a given way to embed its script.
     fn start(server: &Server, script: &str, embed: &str) -> Workers {
         std::fs::write(
-            server.folder.at("config.capnp"),
-            configuration(server, embed),
+            server.dir.join("config.capnp"),
+            workerd_config(server, embed),
         )
         .unwrap();
-        std::fs::write(server.folder.at("worker.js"), script).unwrap();
+        std::fs::write(server.dir.join("worker.js"), script).unwrap();
 
         let mut child = Command::new("workerd")
             .args(["serve", "config.capnp", "--control-fd=1"])
-            .current_dir(server.folder.at(""))
+            .current_dir(server.dir.join(""))
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()
@@ -90,7 +90,7 @@ impl Workers {
             .unwrap()
     }
 
-    fn change(&self, location: usize, user: &str, preferences: &str) {
+    fn update(&self, location: usize, user: &str, preferences: &str) {
         let url = format!("http://127.0.0.1:{}/{user}", self.ports[location]);
         let response = minreq::put(url).with_body(preferences).send().unwrap();
         assert_eq!(response.status_code, 200, "{:?}", response.as_str());
@@ -101,7 +101,7 @@ impl Workers {
 /// cache ends.
 #[test]
 #[ignore = "needs workerd"]
-fn workers_read_old_preferences_elsewhere() {
+fn remote_worker_reads_stale_preferences() {
     for (file, embed) in [
         (
             "worker.js",
@@ -127,7 +127,7 @@ fn workers_read_old_preferences_elsewhere() {
             r#"{"theme":"light","language":"fr"}"#
         );
 
-        workers.change(paris, "user123", r#"{"theme":"dark"}"#);
+        workers.update(paris, "user123", r#"{"theme":"dark"}"#);
         assert_eq!(
             workers.get(tokyo, "user123").as_str().unwrap(),
             r#"{"theme":"light","language":"fr"}"#

@@ -6,11 +6,11 @@ use serde_json::Value;
 
 use edgelag_test_support::repository::root;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 use crate::json_results::{assert_covers, metric, run, wide_interval};
 
 /// The name, verdict, and true value of each scenario.
-const QUESTIONS: [(&str, &str, f64); 10] = [
+const EXPECTED_VERDICTS: [(&str, &str, f64); 10] = [
     ("failover-utilization-too-low", "fail", 0.84),
     ("keys-start-in-step", "fail", 0.0534),
     ("long-wait-outlasts-trial", "fail", 0.0161),
@@ -31,12 +31,12 @@ fn first_threshold(scenario: &str, options: &str) -> Value {
     run(scenario, options)["thresholds"][0].take()
 }
 
-fn assert_right_verdicts(seed: u32) {
+fn assert_expected_verdicts(seed: u32) {
     let options = format!("--seed {seed}");
-    for (name, verdict, truth) in QUESTIONS {
+    for (name, verdict, true_value) in EXPECTED_VERDICTS {
         let check = first_threshold(&scenario(name), &options);
         assert_eq!(check["status"], verdict, "{name}, seed {seed}: {check}");
-        assert_covers(&check, truth);
+        assert_covers(&check, true_value);
     }
 
     let race = first_threshold(&scenario("rare-purge-race"), &options);
@@ -45,18 +45,18 @@ fn assert_right_verdicts(seed: u32) {
 
 #[test]
 #[ignore = "slow"]
-fn each_question_gets_its_right_verdict() {
-    assert_right_verdicts(1);
+fn verdicts_are_correct() {
+    assert_expected_verdicts(1);
 }
 
 #[test]
 #[ignore = "slow"]
-fn before_release_each_question_gets_its_right_verdict_on_any_seed() {
-    (2..=10).for_each(assert_right_verdicts);
+fn before_release_verdicts_are_correct_across_seeds() {
+    (2..=10).for_each(assert_expected_verdicts);
 }
 
 #[test]
-fn an_unused_revalidation_window_needs_no_warm_up() {
+fn unused_revalidation_window_needs_no_warmup() {
     let results = run(&scenario("long-stale-while-revalidate-is-refused"), "");
     assert_covers(metric(&results, "stale_rate"), 0.395);
 }
@@ -65,21 +65,18 @@ fn an_unused_revalidation_window_needs_no_warm_up() {
 /// cache, 0.002 of every 5.002 reads miss, and fewer than 1% more because of the TTL.
 #[test]
 #[ignore = "slow"]
-fn a_sample_keeps_the_purges_of_other_keys() {
+fn sampling_preserves_cross_key_purges() {
     let results = run(&scenario("cdn-purge-is-refused"), "--set u.at=IAD");
     assert_covers(metric(&results, "origin_requests"), 2.0);
 }
 
 #[test]
 #[ignore = "slow"]
-fn expensive_trials_are_fewer_than_planned() {
-    let folder = Folder::empty().file("s.toml", scenario("budget-ignores-read-fan-out"));
-    folder
-        .edgelag("run s.toml -o out --effort 0.1")
-        .run()
-        .exits(3);
+fn expensive_trials_reduce_trial_count() {
+    let dir = TestDir::empty().file("s.toml", scenario("budget-ignores-read-fan-out"));
+    dir.edgelag("run s.toml -o out --effort 0.1").run().exits(3);
 
-    let case = &folder.json("out/run.json")["cases"][0];
+    let case = &dir.json("out/run.json")["cases"][0];
     let planned = case["rounds"].as_array().unwrap().last().unwrap();
     assert!(
         4 * case["trials"].as_u64().unwrap() < planned.as_u64().unwrap(),
@@ -89,7 +86,7 @@ fn expensive_trials_are_fewer_than_planned() {
 
 /// Neither the stall nor the signup shows up in four seconds.
 #[test]
-fn what_no_trial_has_seen_does_not_pass() {
+fn unobserved_events_are_inconclusive() {
     for name in ["rare-stall", "rare-flow-is-dropped"] {
         let check = first_threshold(&scenario(name), "--duration 1s --trials 4");
         assert_eq!(check["status"], "inconclusive", "{name}");
@@ -123,7 +120,7 @@ fn retries_never_raise_throughput_above_capacity() {
 /// each of them arrives.
 #[test]
 #[ignore = "slow"]
-fn utilization_does_not_depend_on_when_requests_arrive() {
+fn utilization_is_independent_of_arrival_delay() {
     for clients in [
         "at = 'SYD', reads = '4000/s'",
         "at = 'IAD', reads = '4000/s', access = '2s'",
@@ -140,7 +137,7 @@ fn utilization_does_not_depend_on_when_requests_arrive() {
 
 #[test]
 #[ignore = "slow"]
-fn a_busy_namespace_does_not_hide_the_failure_of_a_quiet_one() {
+fn busy_namespace_does_not_mask_quiet_namespace_failure() {
     let busy = "namespace.busy = { keys = 1_000_000, replicas = ['IAD'] }
         client.busy = { at = 'IAD', namespace = 'busy', reads = '50000/s', writes = '500/s' }
         namespace.kv = { keys = 100, replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '1s' }";
@@ -163,7 +160,7 @@ fn a_busy_namespace_does_not_hide_the_failure_of_a_quiet_one() {
 /// last read: 50 / 120 of the time. Other reads are too rare to matter.
 #[test]
 #[ignore = "slow"]
-fn oversampled_flows_keep_their_rate_and_their_outcome() {
+fn oversampling_preserves_flow_rate_and_failure_rate() {
     let scenario = "network.rtt.constant = '0ms'
         namespace.kv = { keys = 50_000, replicas = ['IAD'], cache.edge.ttl = '60s' }
         client.users = { at = 'IAD', reads = '5000/s' }
@@ -199,7 +196,7 @@ fn rare_or_slow_causes_never_pass() {
 
 /// One delay in ten million lasts 100,000 s, so each mean is at least 10 ms.
 #[test]
-fn a_mean_allows_for_delays_that_no_trial_has_drawn() {
+fn mean_accounts_for_unobserved_tail_delays() {
     let spiky = "mixture = [{ weight = 1_000_000, of = '0ms' }, { weight = 0.1, of = '100000s' }]";
     let reads = "client.users.reads = '1000/s'";
     let flows = "client.users.arrivals.poisson = '1000/s'";
@@ -232,7 +229,7 @@ fn a_mean_allows_for_delays_that_no_trial_has_drawn() {
 /// Each key is written every 10 s. A value becomes readable after 0.5 s and expires 0.5 s later, so
 /// 1 − e^−0.05 of the reads transfer 1 kB.
 #[test]
-fn reads_of_the_past_transfer_no_expired_values() {
+fn historical_reads_do_not_transfer_expired_values() {
     let scenario =
         "client.users = { at = 'FRA', reads = '200/s', writes = '100/s', expires = '1s' }
         namespace.kv.keys = { count = 1000, size = '1kB' }
@@ -249,7 +246,7 @@ fn reads_of_the_past_transfer_no_expired_values() {
 
 /// Every value has expired by the time it becomes readable, and "not found" isn't cached.
 #[test]
-fn caches_store_no_expired_values_from_the_past() {
+fn historical_reads_do_not_cache_expired_values() {
     let scenario = "client.users = { at = 'FRA', reads = '200/s', writes = '10/s', expires = '1s' }
         namespace.kv.keys = 10
         namespace.kv.replicas = ['FRA', 'IAD', 'SIN']
@@ -263,7 +260,7 @@ fn caches_store_no_expired_values_from_the_past() {
 
 /// Half of the keys were last written with an expiry, and almost all of those are gone.
 #[test]
-fn a_copy_starts_with_the_values_that_have_not_expired_in_its_source() {
+fn derived_namespace_starts_with_unexpired_source_values() {
     let scenario = "namespace.kv = { keys = 100_000, replicas = ['IAD'] }
         namespace.copy = { keys = 100_000, replicas = ['FRA'], source.namespace = 'kv' }
         client.guests = { at = 'IAD', namespace = 'kv', writes = '10/s', expires = '1s' }
@@ -274,7 +271,7 @@ fn a_copy_starts_with_the_values_that_have_not_expired_in_its_source() {
 }
 
 /// With uniform keys, the stale-read rate is each key's write rate times the mean lag.
-fn rarely_stale(keys: u32, lag: &str) -> String {
+fn rarely_stale_scenario(keys: u32, lag: &str) -> String {
     format!(
         "network.rtt.constant = '0ms'
         namespace.kv = {{ keys = {keys}, replicas = ['IAD', 'FRA'], replication.primary-backup.{lag} }}
@@ -283,9 +280,9 @@ fn rarely_stale(keys: u32, lag: &str) -> String {
 }
 
 #[test]
-fn a_short_lag_passes_without_thousands_of_writes() {
+fn short_lag_passes_with_few_writes() {
     let check = first_threshold(
-        &rarely_stale(1_000_000, "lag = '100ms'"),
+        &rarely_stale_scenario(1_000_000, "lag = '100ms'"),
         "--trials 4 --require stale_rate<0.1%",
     );
     assert_eq!(check["status"], "pass", "{check}");
@@ -293,7 +290,7 @@ fn a_short_lag_passes_without_thousands_of_writes() {
 
 #[test]
 #[ignore = "slow"]
-fn intervals_cover_stale_reads_that_are_too_rare_to_see() {
+fn intervals_cover_unobserved_stale_reads() {
     for keys in [1_000, 100_000] {
         for (lag, mean_seconds) in [
             ("lag = '10ms'", 0.01),
@@ -303,7 +300,7 @@ fn intervals_cover_stale_reads_that_are_too_rare_to_see() {
                 0.6,
             ),
         ] {
-            let results = run(&rarely_stale(keys, lag), "--trials 4");
+            let results = run(&rarely_stale_scenario(keys, lag), "--trials 4");
             assert_covers(
                 metric(&results, "stale_rate"),
                 mean_seconds / f64::from(keys),
@@ -315,7 +312,7 @@ fn intervals_cover_stale_reads_that_are_too_rare_to_see() {
 /// Writes to other keys say nothing about the one key that Frankfurt polls. That key is stale 0.1%
 /// of the time, and gets 200 of every 5,200 reads.
 #[test]
-fn a_hot_key_needs_its_own_writes() {
+fn hot_key_needs_own_writes_to_pass() {
     let scenario = "network.rtt.constant = '0ms'
         namespace.kv = { keys = 10_000, replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '1s' }
         client.users = { at = 'IAD', reads = '5000/s', writes = '10/s' }
@@ -327,15 +324,15 @@ fn a_hot_key_needs_its_own_writes() {
 /// Each read goes to nine replicas, which makes a trial far more expensive than predicted.
 #[test]
 #[ignore = "slow"]
-fn before_release_an_expensive_first_round_ends_after_its_pilot() {
-    let folder = Folder::empty().file("s.toml", scenario("budget-ignores-read-fan-out"));
-    folder.edgelag("run s.toml -o out --duration 30min").run();
-    assert_eq!(folder.json("out/run.json")["cases"][0]["trials"], 2);
+fn before_release_expensive_first_round_stops_after_pilot() {
+    let dir = TestDir::empty().file("s.toml", scenario("budget-ignores-read-fan-out"));
+    dir.edgelag("run s.toml -o out --duration 30min").run();
+    assert_eq!(dir.json("out/run.json")["cases"][0]["trials"], 2);
 }
 
 #[test]
-fn staleness_without_a_sampled_write_is_untested() {
-    let scenario = rarely_stale(10, "lag = '1s'").replace("'1/s'", "'1/day'");
+fn staleness_without_sampled_writes_is_untested() {
+    let scenario = rarely_stale_scenario(10, "lag = '1s'").replace("'1/s'", "'1/day'");
     let check = first_threshold(
         &scenario,
         "--duration 1s --trials 4 --require staleness.p99<1min",
@@ -344,9 +341,9 @@ fn staleness_without_a_sampled_write_is_untested() {
 }
 
 #[test]
-fn a_failed_run_does_not_advise_more_effort() {
+fn failed_run_does_not_suggest_more_effort() {
     let options = "--effort 0.01 --require read.throughput<1/s --require stale_rate<0.0001%";
-    let results = run(&rarely_stale(1_000_000, "lag = '100ms'"), options);
+    let results = run(&rarely_stale_scenario(1_000_000, "lag = '100ms'"), options);
     assert_eq!(results["thresholds"][1]["status"], "inconclusive");
     assert!(
         !results["summary"].to_string().contains("effort"),
@@ -357,7 +354,7 @@ fn a_failed_run_does_not_advise_more_effort() {
 /// Only 1% of the elections take over 19 s, which is less than the error rate that counts as down.
 #[test]
 #[ignore = "slow"]
-fn more_trials_do_not_hide_the_slowest_election() {
+fn more_trials_do_not_hide_slowest_election() {
     let options = "--trials 600 --set users.reads=10/s --set users.writes=10/s";
     let check = first_threshold(&scenario("longest-outage-is-only-observed"), options);
     assert!(check["value"].as_f64().unwrap() > 19.0, "{check}");

@@ -6,19 +6,19 @@
 use edgelag_test_support::repository::root;
 use edgelag_test_support::snapshot::stored;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// The models that are not published scenarios.
-const MODELS: &str = "tests/it/summaries/examples";
+const FIXTURES: &str = "tests/it/summaries/examples";
 
 /// Runs a scenario of a folder of the repository, and compares the output with the snapshot `name`.
 #[track_caller]
-fn assert_output(name: &str, folder: &str, arguments: &str, exit_code: i32) {
+fn assert_output(name: &str, dir: &str, arguments: &str, exit_code: i32) {
     let (file, options) = arguments.split_once(' ').expect("there are options");
-    let results = Folder::empty();
+    let results = TestDir::empty();
     results
         .edgelag(&format!("run {options}"))
-        .arg(root().join(folder).join(file))
+        .arg(root().join(dir).join(file))
         .run()
         .exits(exit_code)
         .stdout_eq(stored(&format!("summaries/{name}")));
@@ -28,20 +28,20 @@ fn assert_output(name: &str, folder: &str, arguments: &str, exit_code: i32) {
 const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     (
         "one_run_with_a_threshold",
-        MODELS,
+        FIXTURES,
         "logout.toml --duration 150s --trials 2 --require staleness.max<5s",
         1,
     ),
     (
         "four_systems",
-        MODELS,
+        FIXTURES,
         "four-systems.toml --trials 3 --on \
          dynamodb-mrec,cassandra-local-quorum,cockroachdb,workers-kv",
         0,
     ),
     (
         "the_cheapest_system",
-        MODELS,
+        FIXTURES,
         "logout.toml --duration 70s --trials 2 --on \
          workers-kv,durable-objects,dynamodb-mrec,d1-replicas,elasticache-global,cdn-purge \
          --require staleness.max<5s --minimize cost",
@@ -49,21 +49,26 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     ),
     (
         "variants_with_a_threshold",
-        MODELS,
+        FIXTURES,
         "own-write.toml --trials 5 --require flow_failures.read_your_writes==0",
         1,
     ),
-    ("one_run_with_faults", MODELS, "patroni.toml --trials 3", 0),
+    (
+        "one_run_with_faults",
+        FIXTURES,
+        "patroni.toml --trials 3",
+        0,
+    ),
     (
         "one_setting_with_a_fault",
-        MODELS,
+        FIXTURES,
         "peak-region-down.toml --trials 2",
         0,
     ),
-    ("too_few_trials", MODELS, "peak-steady.toml --trials 3", 3),
+    ("too_few_trials", FIXTURES, "peak-steady.toml --trials 3", 3),
     (
         "no_placement_meets_the_threshold",
-        MODELS,
+        FIXTURES,
         "regions.toml --trials 5",
         1,
     ),
@@ -82,24 +87,24 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     ("no_recovery", "scenarios", "retry-storm.toml --trials 3", 0),
     (
         "not_found",
-        MODELS,
+        FIXTURES,
         "periodic-job.toml --vary expires=1h,5min",
         0,
     ),
-    ("two_cases", MODELS, "fifty-processes.toml --seed 1", 0),
+    ("two_cases", FIXTURES, "fifty-processes.toml --seed 1", 0),
     (
         "latency_in_a_fault",
-        MODELS,
+        FIXTURES,
         "three-copies.toml --seed 1",
         0,
     ),
-    ("closed_loop", MODELS, "benchmark.toml --seed 1", 0),
+    ("closed_loop", FIXTURES, "benchmark.toml --seed 1", 0),
 ];
 
 #[test]
 #[ignore = "slow"]
-fn each_kind_of_run() {
-    for &(name, folder, arguments, exit_code) in EXAMPLES {
-        assert_output(name, folder, arguments, exit_code);
+fn outputs_match_snapshots() {
+    for &(name, dir, arguments, exit_code) in EXAMPLES {
+        assert_output(name, dir, arguments, exit_code);
     }
 }

@@ -2,15 +2,15 @@
 
 use unicode_width::UnicodeWidthStr;
 
-use edgelag_report::{RunSummary, Table, TableColumn};
+use edgelag_report::{RunSummary, SummaryTable, TableColumn};
 use edgelag_test_support::generator::part::{all, fields, maybe, one_of};
-use edgelag_test_support::generator::{Sample, Scenarios};
+use edgelag_test_support::generator::{GeneratedScenario, Scenarios};
 
 use super::stored_summary;
-use crate::edgelag::{Folder, TableRow};
+use crate::edgelag::{TableRow, TestDir};
 
 /// The harms of the design with their labels, and a share from which they must be reported.
-const HARMS: [(&str, &str, f64); 6] = [
+const ALERTS: [(&str, &str, f64); 6] = [
     ("error_rate", "errors", 0.01),
     ("not_found", "not-found reads", 0.01),
     ("lost_updates", "lost updates", 0.01),
@@ -19,7 +19,7 @@ const HARMS: [(&str, &str, f64); 6] = [
     ("utilization", "utilization", 0.9),
 ];
 
-fn runs() -> Scenarios {
+fn scenarios() -> Scenarios {
     let thresholds = [
         "require = ['stale_rate < 5%']",
         "require = ['read.p99 < 100ms', 'staleness.max < 2s']",
@@ -36,44 +36,48 @@ fn runs() -> Scenarios {
 }
 
 /// The labels of the harms in `summary.csv`, over the whole run or in any phase.
-fn harms(rows: &[TableRow]) -> Vec<&'static str> {
-    let is_harm = |row: &TableRow, metric: &str, least: f64| {
-        let is_whole = match metric {
+fn expected_alerts(rows: &[TableRow]) -> Vec<&'static str> {
+    let triggers_alert = |row: &TableRow, metric: &str, min_value: f64| {
+        let is_aggregate = match metric {
             "utilization" | "lost_writes" => true,
             // The kinds of writes are pooled, so one of them may be above the whole.
             "error_rate" => row["stat"] == "rate" && row["op"] == "read" && row["location"] == "*",
             _ => row["stat"] == "rate" && row["location"] == "*",
         };
-        row["metric"] == metric && is_whole && row["value"].parse::<f64>().unwrap() >= least
+        row["metric"] == metric && is_aggregate && row["value"].parse::<f64>().unwrap() >= min_value
     };
 
-    let mut harms = HARMS.to_vec();
-    harms.retain(|&(metric, _, least)| rows.iter().any(|row| is_harm(row, metric, least)));
-    harms.into_iter().map(|(_, label, _)| label).collect()
+    let mut alerts = ALERTS.to_vec();
+    alerts.retain(|&(metric, _, min_value)| {
+        rows.iter()
+            .any(|row| triggers_alert(row, metric, min_value))
+    });
+    alerts.into_iter().map(|(_, label, _)| label).collect()
 }
 
 /// The numbers of the values that a line states. Limits, intervals, bounds and factors stand in
 /// parentheses, and names of cases before the first colon.
-fn stated_numbers(line: &str) -> Vec<String> {
+fn reported_values(line: &str) -> Vec<String> {
     // An outage's share and count refer to the affected locations, so only its length is tabulated.
-    if let Some((_, length)) = ["down for ", "fail for ", "stall for "]
+    if let Some((_, duration)) = ["down for ", "fail for ", "stall for "]
         .iter()
         .find_map(|verb| line.split_once(verb))
     {
-        return Vec::from_iter(length.split(' ').next().map(str::to_owned));
+        return Vec::from_iter(duration.split(' ').next().map(str::to_owned));
     }
 
     let (_, values) = line.split_once(": ").unwrap_or(("", line));
-    let outside = values
+    let outside_parens = values
         .split('(')
-        .map(|it| it.rsplit(')').next().unwrap_or(it));
+        .map(|part| part.rsplit(')').next().unwrap_or(part));
 
-    let words = outside.flat_map(|it| it.split([' ', '–']));
+    let words = outside_parens.flat_map(|part| part.split([' ', '–']));
     let numbers =
-        words.filter(|it| it.starts_with(|c: char| c.is_ascii_digit()) && !it.ends_with('x'));
+        words.filter(|word| word.starts_with(|c: char| c.is_ascii_digit()) && !word.ends_with('x'));
     numbers
-        .map(|it| {
-            it.trim_end_matches(|c: char| !c.is_ascii_digit())
+        .map(|number| {
+            number
+                .trim_end_matches(|c: char| !c.is_ascii_digit())
                 .to_owned()
         })
         .collect()
@@ -81,46 +85,46 @@ fn stated_numbers(line: &str) -> Vec<String> {
 
 /// Scales the default timeout down for trials of a few nanoseconds. Their billions of requests per
 /// second would otherwise continue until the last retry, many seconds later.
-fn with_scaled_timeouts(sample: &Sample) -> Option<Sample> {
-    let case = sample.case();
-    let mut scaled: Option<Sample> = None;
+fn with_scaled_timeouts(scenario: &GeneratedScenario) -> Option<GeneratedScenario> {
+    let case = scenario.case();
+    let mut scaled: Option<GeneratedScenario> = None;
     for namespace in &case.namespaces {
         if namespace
             .timeout
             .is_some_and(|timeout| timeout.as_nanos() > 1_000 * case.duration.as_nanos())
         {
             let setting = format!("namespace.{}.timeout = '1us'", namespace.name);
-            scaled = Some(scaled.as_ref().unwrap_or(sample).with(&setting));
+            scaled = Some(scaled.as_ref().unwrap_or(scenario).with(&setting));
         }
     }
     scaled
 }
 
 /// Returns the number of harms.
-fn assert_sound(sample: &Sample) -> usize {
-    let mut folder = Folder::empty().file("s.toml", sample.text());
-    for (name, content) in sample.files() {
-        folder = folder.file(name, content);
+fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
+    let mut dir = TestDir::empty().file("s.toml", scenario.text());
+    for (name, content) in scenario.files() {
+        dir = dir.file(name, content);
     }
-    let ran = folder.edgelag("run s.toml -o out").run();
+    let output = dir.edgelag("run s.toml -o out").run();
     // A generated scenario can lack the reads that its threshold is about.
-    if ran.stderr().contains("error: can't check") {
+    if output.stderr().contains("error: can't check") {
         return 0;
     }
 
-    let text = ran.stdout();
-    assert!(!text.is_empty(), "{}", ran.stderr());
+    let text = output.stdout();
+    assert!(!text.is_empty(), "{}", output.stderr());
     assert!(text.lines().all(|line| line.width() <= 100), "{text}");
 
-    let summary: RunSummary = stored_summary(&folder);
+    let summary: RunSummary = stored_summary(&dir);
     assert!((1..=3).contains(&summary.lines.len()), "{text}");
-    let tables: String = summary.tables.iter().map(Table::to_text).collect();
+    let tables: String = summary.tables.iter().map(SummaryTable::to_text).collect();
 
-    for line in summary.lines.iter().filter(|it| !it.contains(" cases")) {
-        let has_obstacle = ["overload", "does not allow", "sample=off"]
+    for line in summary.lines.iter().filter(|line| !line.contains(" cases")) {
+        let has_blocker = ["overload", "does not allow", "sample=off"]
             .iter()
-            .any(|it| line.contains(it));
-        for number in stated_numbers(line).iter().filter(|_| !has_obstacle) {
+            .any(|phrase| line.contains(phrase));
+        for number in reported_values(line).iter().filter(|_| !has_blocker) {
             // A range can start at a zero that the table spells out.
             let is_spelled_out = number == "0" && tables.contains("none seen");
             assert!(
@@ -134,7 +138,7 @@ fn assert_sound(sample: &Sample) -> usize {
     let marks: String = summary
         .tables
         .iter()
-        .flat_map(|it| &it.rows)
+        .flat_map(|table| &table.rows)
         .map(edgelag_report::TableRow::marked_name)
         .collect();
     assert!(verdict != Some("PASS") || marks.contains('✓'), "{text}");
@@ -144,27 +148,28 @@ fn assert_sound(sample: &Sample) -> usize {
     );
 
     // An overloaded link leaves no estimates.
-    if !folder.at("out/summary.csv").exists() {
+    if !dir.join("out/summary.csv").exists() {
         assert!(text.contains("can't keep up"), "{text}");
         return 0;
     }
 
-    let columns = summary.tables.iter().flat_map(|it| &it.columns);
+    let columns = summary.tables.iter().flat_map(|table| &table.columns);
     let labels =
         (marks + &columns.map(TableColumn::full_heading).collect::<String>()).to_lowercase();
-    let harms = harms(&folder.table("out/summary.csv"));
-    for harm in &harms {
-        assert!(labels.contains(harm), "no {harm} in the table:\n{text}");
+    let alerts = expected_alerts(&dir.table("out/summary.csv"));
+    for alert in &alerts {
+        assert!(labels.contains(alert), "no {alert} in the table:\n{text}");
     }
-    harms.len()
+    alerts.len()
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_summary_agrees_with_its_table_has_every_harm_and_fits_100_columns() {
-    let mut harms = 0;
-    runs().check(100, |sample| {
-        harms += assert_sound(with_scaled_timeouts(sample).as_ref().unwrap_or(sample));
+fn summary_matches_table_lists_all_alerts_and_fits_100_columns() {
+    let mut alert_count = 0;
+    scenarios().check(100, |scenario| {
+        alert_count +=
+            assert_valid_summary(with_scaled_timeouts(scenario).as_ref().unwrap_or(scenario));
     });
-    assert!(harms > 30, "only {harms} harms");
+    assert!(alert_count > 30, "only {alert_count} harms");
 }

@@ -2,8 +2,8 @@
 
 use indoc::indoc;
 
-use super::summary_of;
-use crate::edgelag::Folder;
+use super::run_summary;
+use crate::edgelag::TestDir;
 
 /// All trials together have about four writes of a flag. Flags come from a cache; settings come
 /// from Frankfurt, which takes 200 ms.
@@ -35,15 +35,15 @@ const SHOP: &str = indoc! {r#"
 "#};
 
 /// The seeds among the first 20 with which a scenario meets its threshold.
-fn seeds_that_meet(threshold: &str, scenario: &str) -> Vec<u32> {
+fn passing_seeds(threshold: &str, scenario: &str) -> Vec<u32> {
     let text = format!("require = ['{threshold}']\n{scenario}");
-    let folder = Folder::empty().file("s.toml", text);
+    let dir = TestDir::empty().file("s.toml", text);
 
     let mut seeds = Vec::new();
     for seed in 1..=20 {
-        let ran = folder.edgelag(&format!("run s.toml --seed {seed}")).run();
-        let summary = ran.stdout();
-        assert!(!summary.is_empty(), "{}", ran.stderr());
+        let output = dir.edgelag(&format!("run s.toml --seed {seed}")).run();
+        let summary = output.stdout();
+        assert!(!summary.is_empty(), "{}", output.stderr());
         if summary.contains("PASS: ") {
             seeds.push(seed);
         }
@@ -54,18 +54,18 @@ fn seeds_that_meet(threshold: &str, scenario: &str) -> Vec<u32> {
 /// By hand: sooner or later a write meets a new entry, which stays for 60 s. None stays longer.
 #[test]
 #[ignore = "slow"]
-fn a_threshold_below_the_ttl_is_never_met() {
-    let below = seeds_that_meet(r#"staleness{namespace="flags"} < 58s"#, SHOP);
+fn threshold_below_ttl_never_passes() {
+    let below = passing_seeds(r#"staleness{namespace="flags"} < 58s"#, SHOP);
     assert_eq!(below, [0; 0]);
 
-    let above = seeds_that_meet(r#"staleness{namespace="flags"} < 62s"#, SHOP);
+    let above = passing_seeds(r#"staleness{namespace="flags"} < 62s"#, SHOP);
     assert!(!above.is_empty());
 }
 
 /// By hand: the lag exceeds 2 s for exp(−2) = 14% of the writes. Four writes often all stay below.
 #[test]
 #[ignore = "slow"]
-fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
+fn few_writes_do_not_prove_lag_bound() {
     let lagging = indoc! {r#"
         trials = 4
         duration = "5min"
@@ -82,55 +82,55 @@ fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
         writes = "12/h"
     "#};
 
-    assert_eq!(seeds_that_meet("staleness.max < 2s", lagging), [0; 0]);
-    assert!(!seeds_that_meet("staleness.max < 20s", lagging).is_empty());
+    assert_eq!(passing_seeds("staleness.max < 2s", lagging), [0; 0]);
+    assert!(!passing_seeds("staleness.max < 20s", lagging).is_empty());
 }
 
 /// By hand: an edge can fetch a value just before it expires in the upper tier, so it lasts 120 s.
 #[test]
 #[ignore = "slow"]
-fn the_ttls_of_two_tiers_add_up() {
+fn ttls_add_up_across_tiers() {
     let upper = "cache.upper = { at = ['SIN'], ttl = '60s' }\ncache.edge";
     let two_tiers = SHOP
         .replace("cache.edge", upper)
         .replace(r#""NRT""#, "['NRT', 'HKG']")
         .replace("12/h", "70/h");
-    assert_eq!(seeds_that_meet("staleness.max < 115s", &two_tiers), [0; 0]);
+    assert_eq!(passing_seeds("staleness.max < 115s", &two_tiers), [0; 0]);
 }
 
 /// Flags change, although not in these trials, and are then cached for 60 s.
 #[test]
 #[ignore = "slow"]
-fn a_namespace_without_a_write_does_not_leave_the_threshold_to_the_others() {
+fn namespace_without_observed_writes_affects_verdict() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
     let with_limit = |limit| format!("require = ['staleness.max < {limit}']\n{rare}");
-    summary_of(&with_limit("2min"), "", 0);
+    run_summary(&with_limit("2min"), "", 0);
 
-    summary_of(&with_limit("5s"), "", 3);
-    summary_of(&with_limit("5s"), "--set duration=off --set trials=off", 1);
+    run_summary(&with_limit("5s"), "", 3);
+    run_summary(&with_limit("5s"), "--set duration=off --set trials=off", 1);
 }
 
 /// By hand: 1 write an hour leaves 30 s of reads one version behind, so the mean is 0.008.
 #[test]
-fn trials_without_a_write_do_not_show_that_reads_are_up_to_date() {
+fn trials_without_writes_do_not_prove_freshness() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
     let threshold = r#"require = ['read.behind{namespace="flags"} < 0.001']"#;
-    summary_of(&format!("{threshold}\n{rare}"), "", 3);
+    run_summary(&format!("{threshold}\n{rare}"), "", 3);
 }
 
 /// The followers of Spanner lag, but their reads wait.
 #[test]
-fn a_few_writes_suffice_for_a_store_that_is_never_stale() {
+fn few_writes_suffice_for_strongly_consistent_store() {
     let workload = SHOP
         .replace("replicas = [\"FRA\"]", "")
         .replace("cache.edge.ttl = \"60s\"", "");
-    summary_of(&workload, "--on spanner --require staleness.max<=0s", 0);
+    run_summary(&workload, "--on spanner --require staleness.max<=0s", 0);
 }
 
 #[test]
-fn each_missed_threshold_is_named_with_its_namespace() {
+fn failed_thresholds_name_their_namespace() {
     let thresholds = "require = ['read.p50 < 100ms', 'read.p90 < 50ms', 'staleness.max < 1ms']";
-    let lines = summary_of(&format!("{thresholds}\n{SHOP}"), "", 1).lines;
+    let lines = run_summary(&format!("{thresholds}\n{SHOP}"), "", 1).lines;
 
     assert!(
         lines[0].starts_with("FAIL: max staleness in flags "),
@@ -148,16 +148,16 @@ fn each_missed_threshold_is_named_with_its_namespace() {
 /// By hand: the cache fetches the flag 2 / (1 + 2 T) times a second, which is 0.67 and 0.095. All 2
 /// reads of settings reach the origin, so that namespace is the worst.
 #[test]
-fn the_table_shows_the_namespace_that_a_setting_changes() {
-    let summary = summary_of(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);
+fn table_shows_namespace_affected_by_sweep() {
+    let summary = run_summary(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);
     let table = &summary.tables[0];
     let mut headings = table.columns.iter().map(|column| &column.heading);
-    let column = headings.position(|it| it == "Origin requests in flags");
+    let column = headings.position(|heading| heading == "Origin requests in flags");
     let column = column.unwrap_or_else(|| panic!("{}", summary.to_text(&[])));
 
     for (row, expected) in table.rows.iter().zip([0.667, 0.095]) {
         let text = row.cells[column].text.trim_end_matches("/s");
-        let found: f64 = text.parse().unwrap();
-        assert!((found / expected - 1.0).abs() < 0.05, "{found}");
+        let actual: f64 = text.parse().unwrap();
+        assert!((actual / expected - 1.0).abs() < 0.05, "{actual}");
     }
 }

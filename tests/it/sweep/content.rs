@@ -6,17 +6,17 @@ use snapbox::str;
 
 use edgelag_base::SourceFile;
 use edgelag_scenario::{Scenario, Setting, load, presets};
-use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::fixtures::workloads::FOUR_POINT_SWEEP;
 use edgelag_test_support::repository::root;
 
-use super::undisturbed;
-use crate::edgelag::Folder;
+use super::baseline_results;
+use crate::edgelag::TestDir;
 
 /// A scenario with access to the files of the project.
-fn loaded(text: &str, settings: &[&str]) -> Scenario {
-    let folder = root().join("scenarios");
-    let files = |name: &str| {
-        fs::read(folder.join(name))
+fn load_scenario(text: &str, settings: &[&str]) -> Scenario {
+    let dir = root().join("scenarios");
+    let read_file = |name: &str| {
+        fs::read(dir.join(name))
             .map(SourceFile::from)
             .map_err(|error| error.to_string())
     };
@@ -24,11 +24,12 @@ fn loaded(text: &str, settings: &[&str]) -> Scenario {
         .iter()
         .map(|&setting| Setting::from_set(setting))
         .collect();
-    load("scenario", text.as_bytes(), &settings, &files).unwrap_or_else(|error| panic!("{error}"))
+    load("scenario", text.as_bytes(), &settings, &read_file)
+        .unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// All included scenarios.
-fn scenarios() -> Vec<String> {
+fn bundled_scenarios() -> Vec<String> {
     let mut texts = Vec::new();
     for entry in fs::read_dir(root().join("scenarios")).unwrap() {
         let path = entry.unwrap().path();
@@ -47,34 +48,38 @@ fn scenarios() -> Vec<String> {
 /// does.
 #[test]
 #[ignore = "slow"]
-fn formatting_does_not_change_the_content_of_a_scenario() {
-    for text in scenarios() {
+fn formatting_does_not_change_content_hash() {
+    for text in bundled_scenarios() {
         let Scenario {
             title,
             content,
             variants,
             merged_toml,
             ..
-        } = loaded(&text, &[]);
+        } = load_scenario(&text, &[]);
         let commented = text.replace("\n[", "\n# a comment\n\n   [");
         assert!(commented != text);
-        assert_eq!(loaded(&commented, &[]).content, content, "{title}");
+        assert_eq!(load_scenario(&commented, &[]).content, content, "{title}");
 
         // Variants are not points of a sweep, so their trials are not stored.
         if variants.is_empty() {
-            assert_eq!(loaded(&merged_toml, &[]).content, content, "{title}");
+            assert_eq!(load_scenario(&merged_toml, &[]).content, content, "{title}");
             assert_eq!(
-                loaded(&text, &["limits.waiting=99"]).content,
+                load_scenario(&text, &["limits.waiting=99"]).content,
                 content,
                 "{title}"
             );
-            assert_ne!(loaded(&text, &["seed=4711"]).content, content, "{title}");
+            assert_ne!(
+                load_scenario(&text, &["seed=4711"]).content,
+                content,
+                "{title}"
+            );
         }
     }
 }
 
 /// The position of an upper tier in the text must not be part of the content.
-const UPPER: &str = r#"seed = 1
+const UPPER_TIER_SWEEP: &str = r#"seed = 1
 trials = 2
 duration = "10s"
 [locations]
@@ -97,25 +102,25 @@ seed = [1, 2]
 "#;
 
 #[test]
-fn shards_with_an_upper_tier_are_merged() {
-    let expected = undisturbed(UPPER);
-    let folder = Folder::empty().file("s.toml", UPPER);
-    folder.edgelag("run s.toml --shard 1/2").run().exits(0);
-    let folder = folder.file(
+fn merges_shards_with_upper_tier() {
+    let expected = baseline_results(UPPER_TIER_SWEEP);
+    let dir = TestDir::empty().file("s.toml", UPPER_TIER_SWEEP);
+    dir.edgelag("run s.toml --shard 1/2").run().exits(0);
+    let dir = dir.file(
         "s.toml",
-        format!("# Between the shards somebody has added a comment.\n{UPPER}"),
+        format!("# Between the shards somebody has added a comment.\n{UPPER_TIER_SWEEP}"),
     );
-    folder.edgelag("run s.toml --shard 2/2").run().exits(0);
-    folder.edgelag("report results/s-shards").run().exits(0);
-    assert!(folder.results("results/s") == expected, "the bytes differ");
+    dir.edgelag("run s.toml --shard 2/2").run().exits(0);
+    dir.edgelag("report results/s-shards").run().exits(0);
+    assert!(dir.results("results/s") == expected, "the bytes differ");
 }
 
-/// A table with the same round trip between all locations of [`UPPER`].
-fn matrix(rtt_ms: u32) -> String {
+/// A table with the same round trip between all locations of [`UPPER_TIER_SWEEP`].
+fn rtt_matrix(rtt_ms: u32) -> String {
     let locations = ["GRU", "LHR", "IAD", "SYD", "NRT"];
     let mut table = "from,to,rtt_ms\n".to_owned();
-    for (at, from) in locations.iter().enumerate() {
-        for to in &locations[at + 1..] {
+    for (index, from) in locations.iter().enumerate() {
+        for to in &locations[index + 1..] {
             table += &format!("{from},{to},{rtt_ms}\n");
         }
     }
@@ -124,23 +129,20 @@ fn matrix(rtt_ms: u32) -> String {
 
 /// The scenario names a file whose content has changed.
 #[test]
-fn trials_with_another_matrix_are_not_reused() {
-    let text = UPPER.replace(r#"rtt.constant = "60ms""#, r#"rtt.matrix = "m.csv""#);
-    let folder = Folder::empty()
+fn changed_rtt_matrix_invalidates_saved_trials() {
+    let text = UPPER_TIER_SWEEP.replace(r#"rtt.constant = "60ms""#, r#"rtt.matrix = "m.csv""#);
+    let dir = TestDir::empty()
         .file("s.toml", text)
-        .file("m.csv", matrix(60));
-    folder
-        .edgelag("run s.toml -q --shard 1/2 -o shard")
+        .file("m.csv", rtt_matrix(60));
+    dir.edgelag("run s.toml -q --shard 1/2 -o shard")
         .run()
         .exits(0);
-    folder
-        .edgelag("run s.toml -q --shard 1/2 -o shard")
+    dir.edgelag("run s.toml -q --shard 1/2 -o shard")
         .run()
         .exits(0);
 
-    let folder = folder.file("m.csv", matrix(80));
-    folder
-        .edgelag("run s.toml --shard 1/2 -o shard")
+    let dir = dir.file("m.csv", rtt_matrix(80));
+    dir.edgelag("run s.toml --shard 1/2 -o shard")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -156,11 +158,11 @@ error: shard/trials.edgelag contains 2 trials from a different scenario, seed or
 /// A longer TTL gives more stale reads.
 #[test]
 #[ignore = "slow"]
-fn a_long_sweep_gives_the_trend_and_a_short_table() {
-    let (scenario, _) = FOUR.split_once("[sweep]").unwrap();
+fn long_sweep_prints_trend_and_truncated_table() {
+    let (scenario, _) = FOUR_POINT_SWEEP.split_once("[sweep]").unwrap();
     let axis = r#""namespace.kv.cache.edge.ttl" = { from = "50ms", to = "5s", steps = 100 }"#;
-    let folder = Folder::empty().file("s.toml", format!("{scenario}[sweep]\n{axis}\n"));
-    let text = folder.edgelag("run s.toml").run().exits(0).stdout();
+    let dir = TestDir::empty().file("s.toml", format!("{scenario}[sweep]\n{axis}\n"));
+    let text = dir.edgelag("run s.toml").run().exits(0).stdout();
     assert!(
         text.contains("TTL 50 ms → 5 s: stale reads ") && text.contains("Best 20 of 100"),
         "{text}"

@@ -4,66 +4,65 @@ use std::fs;
 
 use snapbox::str;
 
-use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::fixtures::workloads::FOUR_POINT_SWEEP;
 use edgelag_test_support::snapshot::{Transcript, assert_text_like, stored};
 
-use super::undisturbed;
-use crate::edgelag::Folder;
+use super::baseline_results;
+use crate::edgelag::TestDir;
 
 const JOURNAL: &str = "results/s/trials.edgelag";
 
 /// A folder as a killed sweep leaves it: the last trial is incomplete.
-fn killed() -> Folder {
-    let folder = Folder::empty().file("s.toml", FOUR);
-    folder
-        .edgelag("run s.toml --shard 1/1 -o results/s")
+fn killed_sweep() -> TestDir {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+    dir.edgelag("run s.toml --shard 1/1 -o results/s")
         .run()
         .exits(0);
-    let journal = folder.bytes(JOURNAL);
-    fs::write(folder.at(JOURNAL), &journal[..journal.len() / 2]).unwrap();
-    folder
+    let journal = dir.bytes(JOURNAL);
+    fs::write(dir.join(JOURNAL), &journal[..journal.len() / 2]).unwrap();
+    dir
 }
 
 /// Each byte belongs to a mark, a length, a checksum or the data. If one is wrong, that trial runs
 /// again.
 #[test]
 #[ignore = "slow"]
-fn damaged_trials_are_run_again() {
-    let expected = undisturbed(FOUR);
-    let whole = killed();
-    let bytes = whole.bytes(JOURNAL);
-    let second = (0..bytes.len())
-        .filter(|&at| bytes[at..].starts_with(b"edgelag1"))
+fn reruns_corrupt_trials() {
+    let expected = baseline_results(FOUR_POINT_SWEEP);
+    let original = killed_sweep();
+    let bytes = original.bytes(JOURNAL);
+    let second_record = (0..bytes.len())
+        .filter(|&offset| bytes[offset..].starts_with(b"edgelag1"))
         .nth(1)
         .expect("the journal has a second record");
 
-    let cut = bytes[..bytes.len() - 7].to_vec();
-    let changed = |at: usize| {
+    let truncated = bytes[..bytes.len() - 7].to_vec();
+    let corrupt_at = |offset: usize| {
         let mut bytes = bytes.clone();
-        bytes[at] ^= 0x55;
+        bytes[offset] ^= 0x55;
         bytes
     };
-    let noise = [
-        &bytes[..second],
+    let with_garbage = [
+        &bytes[..second_record],
         &b"edgelag1 and then nothing"[..],
-        &bytes[second..],
+        &bytes[second_record..],
     ]
     .concat();
-    let doubled = [&bytes[..], &bytes[second..]].concat();
+    let with_duplicates = [&bytes[..], &bytes[second_record..]].concat();
 
     for damaged in [
-        cut,
-        changed(second + 2),
-        changed(second + 9),
-        changed(second + 20),
-        changed(second + 60),
-        noise,
-        doubled,
+        truncated,
+        corrupt_at(second_record + 2),
+        corrupt_at(second_record + 9),
+        corrupt_at(second_record + 20),
+        corrupt_at(second_record + 60),
+        with_garbage,
+        with_duplicates,
     ] {
-        let folder = Folder::empty().file("s.toml", FOUR);
-        fs::create_dir_all(folder.at("results/s")).unwrap();
-        fs::write(folder.at(JOURNAL), damaged).unwrap();
-        let resumed = folder.edgelag("run s.toml").run().exits(0);
+        let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+        fs::create_dir_all(dir.join("results/s")).unwrap();
+        fs::write(dir.join(JOURNAL), damaged).unwrap();
+        let resumed = dir.edgelag("run s.toml").run().exits(0);
 
         // The number of usable trials depends on the damage.
         assert_text_like(
@@ -73,31 +72,30 @@ resuming: [..] of 12 trials already finished
 
 "#]],
         );
-        assert!(folder.results("results/s") == expected, "the bytes differ");
+        assert!(dir.results("results/s") == expected, "the bytes differ");
     }
 }
 
 /// A file without the header of a journal may be a damaged journal or belong to another program. It
 /// is not overwritten.
 #[test]
-fn a_file_without_a_header_is_not_overwritten() {
+fn preserves_file_without_valid_header() {
     let damaged = {
-        let mut bytes = killed().bytes(JOURNAL);
+        let mut bytes = killed_sweep().bytes(JOURNAL);
         bytes[30] ^= 0x55;
         bytes
     };
     for bytes in [&b"edgelag1"[..], b"notes of mine", &damaged] {
-        let folder = Folder::empty().file("s.toml", FOUR);
-        fs::create_dir_all(folder.at("results/s")).unwrap();
-        fs::write(folder.at(JOURNAL), bytes).unwrap();
-        let ran = folder.edgelag("run s.toml").run().exits(2);
-        ran.stderr_eq(str![[r#"
+        let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+        fs::create_dir_all(dir.join("results/s")).unwrap();
+        fs::write(dir.join(JOURNAL), bytes).unwrap();
+        let output = dir.edgelag("run s.toml").run().exits(2);
+        output.stderr_eq(str![[r#"
 error: results/s/trials.edgelag is damaged, or is not a file of saved trials
   = help: move or delete it, or replace it with --force
 
 "#]]);
-        folder
-            .edgelag("report results/s -o m")
+        dir.edgelag("report results/s -o m")
             .run()
             .exits(2)
             .stderr_eq(str![[r#"
@@ -106,40 +104,35 @@ error: results/s/trials.edgelag is damaged, or is not a file of saved trials
 
 "#]]);
 
-        assert!(folder.bytes(JOURNAL) == bytes, "it is lost");
-        folder
-            .edgelag("run s.toml --force")
-            .run()
-            .exits(0)
-            .says_nothing();
+        assert!(dir.bytes(JOURNAL) == bytes, "it is lost");
+        dir.edgelag("run s.toml --force").run().exits(0).no_stderr();
     }
 }
 
 #[test]
-fn an_empty_file_counts_as_missing() {
-    let folder = Folder::empty().file("s.toml", FOUR);
-    fs::create_dir_all(folder.at("results/s")).unwrap();
-    fs::write(folder.at(JOURNAL), "").unwrap();
-    folder.edgelag("run s.toml").run().exits(0).says_nothing();
+fn treats_empty_journal_as_missing() {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+    fs::create_dir_all(dir.join("results/s")).unwrap();
+    fs::write(dir.join(JOURNAL), "").unwrap();
+    dir.edgelag("run s.toml").run().exits(0).no_stderr();
 }
 
 /// A shard of another scenario is neither used nor deleted.
 #[test]
-fn trials_of_another_scenario_are_refused() {
-    let folder = killed();
-    let before = folder.bytes(JOURNAL);
+fn rejects_trials_from_different_scenario() {
+    let dir = killed_sweep();
+    let before = dir.bytes(JOURNAL);
 
     let mut messages = Transcript::default();
     for args in ["--seed 9", "--trials 4", "--set namespace.kv.keys.count=6"] {
-        let ran = folder.edgelag(&format!("run s.toml {args}")).run().exits(2);
-        ran.add_stderr_to(&mut messages, args);
+        let output = dir.edgelag(&format!("run s.toml {args}")).run().exits(2);
+        output.add_stderr_to(&mut messages, args);
     }
     messages.assert_like(stored(
         "sweep/damage/trials_of_another_scenario_are_refused",
     ));
 
-    folder
-        .edgelag("run s.toml --shard 1/2 -o results/s")
+    dir.edgelag("run s.toml --shard 1/2 -o results/s")
         .run()
         .exits(2)
         .stderr_like(str![[r#"
@@ -150,5 +143,5 @@ error: results/s/trials.edgelag contains [..] trials from shard 1 of 1
   = help: or choose another folder with --out, or delete the file to start again
 
 "#]]);
-    assert!(folder.bytes(JOURNAL) == before);
+    assert!(dir.bytes(JOURNAL) == before);
 }

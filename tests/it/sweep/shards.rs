@@ -4,58 +4,56 @@ use std::fs;
 
 use snapbox::str;
 
-use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::fixtures::workloads::FOUR_POINT_SWEEP;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::undisturbed;
-use crate::edgelag::Folder;
+use super::baseline_results;
+use crate::edgelag::TestDir;
 
-fn shared(of: u32) -> Folder {
-    let folder = Folder::empty().file("s.toml", FOUR);
-    for number in 1..=of {
-        folder
-            .edgelag(&format!("run s.toml --shard {number}/{of}"))
+fn run_all_shards(shard_count: u32) -> TestDir {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+    for number in 1..=shard_count {
+        dir.edgelag(&format!("run s.toml --shard {number}/{shard_count}"))
             .run()
             .exits(0)
-            .says_nothing();
+            .no_stderr();
     }
-    folder
+    dir
 }
 
 /// Twelve trials in three shards of four give exactly the results of the whole sweep.
 #[test]
-fn three_shards_give_the_results_of_the_whole_sweep() {
-    let expected = undisturbed(FOUR);
-    let folder = shared(3);
+fn merged_shards_match_unsharded_sweep() {
+    let expected = baseline_results(FOUR_POINT_SWEEP);
+    let dir = run_all_shards(3);
     assert_eq!(
-        folder.names("results/s-shards"),
+        dir.file_names("results/s-shards"),
         ["1-of-3", "2-of-3", "3-of-3"]
     );
-    folder.edgelag("report results/s-shards").run().exits(0);
-    assert!(folder.results("results/s") == expected, "the bytes differ");
+    dir.edgelag("report results/s-shards").run().exits(0);
+    assert!(dir.results("results/s") == expected, "the bytes differ");
 
-    let again = folder.edgelag("run s.toml --shard 2/3").run().exits(0);
+    let rerun = dir.edgelag("run s.toml --shard 2/3").run().exits(0);
     assert!(
-        again
+        rerun
             .stdout()
             .contains("shard 2 of 3 is complete: 4 trials"),
         "{}",
-        again.stdout()
+        rerun.stdout()
     );
 
-    again.stdout_eq(str![[r#"
+    rerun.stdout_eq(str![[r#"
 shard 2 of 3 is complete: 4 trials in results/s-shards/2-of-3
 
 "#]]);
-    folder
-        .edgelag(
-            "report results/s-shards/1-of-3 results/s-shards/3-of-3 results/s-shards/2-of-3 -o m",
-        )
-        .run()
-        .exits(0);
+    dir.edgelag(
+        "report results/s-shards/1-of-3 results/s-shards/3-of-3 results/s-shards/2-of-3 -o m",
+    )
+    .run()
+    .exits(0);
 
     assert!(
-        folder.results("m") == expected,
+        dir.results("m") == expected,
         "the order of folders does not matter"
     );
 }
@@ -64,67 +62,62 @@ shard 2 of 3 is complete: 4 trials in results/s-shards/2-of-3
 /// not change.
 #[test]
 #[ignore = "slow"]
-fn the_order_of_axes_survives_merging() {
-    let (before, axes) = FOUR.split_once("[sweep]\n").unwrap();
+fn merge_preserves_axis_order() {
+    let (before, axes) = FOUR_POINT_SWEEP.split_once("[sweep]\n").unwrap();
     let mut axes: Vec<&str> = axes.lines().collect();
     axes.reverse();
     axes.push("client.users.mix = [{ read = 1 }, { read = 0.9, write = 0.1 }]");
     axes.push(r#"warmup = ["0s", "1s"]"#);
 
     let text = format!("{before}[sweep]\n{}\n", axes.join("\n"));
-    let expected = undisturbed(&text);
-    let folder = Folder::empty().file("s.toml", text);
+    let expected = baseline_results(&text);
+    let dir = TestDir::empty().file("s.toml", text);
     for number in [1, 2] {
-        folder
-            .edgelag(&format!("run s.toml --shard {number}/2"))
+        dir.edgelag(&format!("run s.toml --shard {number}/2"))
             .run()
             .exits(0);
     }
 
-    folder.edgelag("report results/s-shards").run().exits(0);
-    assert!(folder.results("results/s") == expected, "the bytes differ");
-    let manifest = folder.json("results/s/run.json");
+    dir.edgelag("report results/s-shards").run().exits(0);
+    assert!(dir.results("results/s") == expected, "the bytes differ");
+    let manifest = dir.json("results/s/run.json");
     let merged = manifest["resolved"].as_str().unwrap();
-    let folder = folder.file("s.toml", merged);
-    folder.edgelag("run s.toml -o again").run().exits(0);
+    let dir = dir.file("s.toml", merged);
+    dir.edgelag("run s.toml -o again").run().exits(0);
     assert_eq!(
-        folder.text("again/summary.csv"),
-        folder.text("results/s/summary.csv")
+        dir.text("again/summary.csv"),
+        dir.text("results/s/summary.csv")
     );
 }
 
 #[test]
 #[ignore = "slow"]
-fn missing_and_incomplete_shards_are_reported() {
-    let folder = shared(3);
-    fs::rename(folder.at("results/s-shards/2-of-3"), folder.at("away")).unwrap();
-    let said = folder.edgelag("report results/s-shards").run().exits(5);
-    assert!(said.stderr().contains("8 of 12 trials"), "{said:?}");
+fn reports_missing_and_incomplete_shards() {
+    let dir = run_all_shards(3);
+    fs::rename(dir.join("results/s-shards/2-of-3"), dir.join("away")).unwrap();
+    let output = dir.edgelag("report results/s-shards").run().exits(5);
+    assert!(output.stderr().contains("8 of 12 trials"), "{output:?}");
 
-    said.stderr_eq(str![[r#"
+    output.stderr_eq(str![[r#"
 warning: the results are partial: 8 of 12 trials
   = note: 1 shard missing or incomplete: 2 of 3
   = help: run these shards again with --shard I/3, or in a job array with --shard auto/3
   = help: or add their folders to the command
 
 "#]]);
-    assert!(
-        folder
-            .text("results/s/run.json")
-            .contains("\"partial\": true")
-    );
+    assert!(dir.text("results/s/run.json").contains("\"partial\": true"));
 
-    let journal = folder.bytes("away/trials.edgelag");
-    fs::create_dir(folder.at("results/s-shards/cut")).unwrap();
+    let journal = dir.bytes("away/trials.edgelag");
+    fs::create_dir(dir.join("results/s-shards/cut")).unwrap();
     fs::write(
-        folder.at("results/s-shards/cut/trials.edgelag"),
+        dir.join("results/s-shards/cut/trials.edgelag"),
         &journal[..journal.len() - 1],
     )
     .unwrap();
 
-    let said = folder.edgelag("report results/s-shards").run().exits(5);
-    assert!(said.stderr().contains("11 of 12 trials"), "{said:?}");
-    said.stderr_eq(str![[r#"
+    let output = dir.edgelag("report results/s-shards").run().exits(5);
+    assert!(output.stderr().contains("11 of 12 trials"), "{output:?}");
+    output.stderr_eq(str![[r#"
 warning: the results are partial: 11 of 12 trials
   = note: 1 shard missing or incomplete: 2 of 3
   = help: run these shards again with --shard I/3, or in a job array with --shard auto/3
@@ -133,32 +126,27 @@ warning: the results are partial: 11 of 12 trials
 "#]]);
 
     // A complete copy supplies what the other copy lacks.
-    folder
-        .edgelag("report results/s-shards away")
-        .run()
-        .exits(0);
+    dir.edgelag("report results/s-shards away").run().exits(0);
     assert!(
-        folder.results("results/s") == undisturbed(FOUR),
+        dir.results("results/s") == baseline_results(FOUR_POINT_SWEEP),
         "the bytes differ"
     );
 }
 
 #[test]
-fn unrelated_shards_and_folders_are_refused() {
-    let folder = shared(3);
-    fs::remove_dir_all(folder.at("results/s-shards/2-of-3")).unwrap();
-    folder
-        .edgelag("run s.toml --shard 2/3 --seed 4 -o results/s-shards/other")
+fn rejects_unrelated_shards_and_directories() {
+    let dir = run_all_shards(3);
+    fs::remove_dir_all(dir.join("results/s-shards/2-of-3")).unwrap();
+    dir.edgelag("run s.toml --shard 2/3 --seed 4 -o results/s-shards/other")
         .run()
         .exits(0);
 
-    let said = folder.edgelag("report results/s-shards").run().exits(2);
-    said.stderr_eq(str![[r#"
+    let output = dir.edgelag("report results/s-shards").run().exits(2);
+    output.stderr_eq(str![[r#"
 error: results/s-shards/1-of-3/trials.edgelag and results/s-shards/other/trials.edgelag are not shards of the same run: their scenarios, seeds or settings differ
 
 "#]]);
-    folder
-        .edgelag("report results")
+    dir.edgelag("report results")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -166,16 +154,15 @@ error: results is not an edgelag results folder: run.json is missing
   = help: use a folder written by `edgelag run`, by default in results/
 
 "#]]);
-    folder.edgelag("report nowhere results").run().exits(4);
+    dir.edgelag("report nowhere results").run().exits(4);
 }
 
 #[test]
-fn invalid_numbers_of_shards_are_refused() {
-    let folder = Folder::empty().file("s.toml", FOUR);
+fn rejects_invalid_shard_numbers() {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
     let mut messages = Transcript::default();
     for shard in ["0/3", "4/3", "1", "a/b", "1/0"] {
-        folder
-            .edgelag("run s.toml --shard")
+        dir.edgelag("run s.toml --shard")
             .arg(shard)
             .run()
             .exits(2)
@@ -184,9 +171,8 @@ fn invalid_numbers_of_shards_are_refused() {
     messages.assert_eq(stored("sweep/shards/invalid_numbers_of_shards_are_refused"));
 }
 
-fn latencies_of_one_point(folder: &Folder, name: &str) -> Vec<String> {
-    folder
-        .text(name)
+fn second_point_latency_rows(dir: &TestDir, name: &str) -> Vec<String> {
+    dir.text(name)
         .lines()
         .filter(|line| line.starts_with("s,w=1 poisson=20/s,") && line.contains(",latency,"))
         .map(str::to_owned)
@@ -196,18 +182,16 @@ fn latencies_of_one_point(folder: &Folder, name: &str) -> Vec<String> {
 /// Shards 4 to 6 of 12 are the three trials of the second point. Its rows must be those of the
 /// whole sweep, and must not get the values of the first point.
 #[test]
-fn partial_results_have_the_rows_of_their_points() {
-    let folder = Folder::empty().file("s.toml", FOUR);
-    folder.edgelag("run s.toml -o whole").run().exits(0);
+fn partial_results_map_rows_to_correct_point() {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+    dir.edgelag("run s.toml -o whole").run().exits(0);
     for number in 4..=6 {
-        folder
-            .edgelag(&format!("run s.toml --shard {number}/12"))
+        dir.edgelag(&format!("run s.toml --shard {number}/12"))
             .run()
             .exits(0);
     }
 
-    folder
-        .edgelag("report results/s-shards")
+    dir.edgelag("report results/s-shards")
         .run()
         .exits(5)
         .stderr_eq(str![[r#"
@@ -218,47 +202,47 @@ warning: the results are partial: 3 of 12 trials
 
 "#]]);
 
-    assert!(!latencies_of_one_point(&folder, "whole/summary.csv").is_empty());
+    assert!(!second_point_latency_rows(&dir, "whole/summary.csv").is_empty());
     assert_eq!(
-        latencies_of_one_point(&folder, "results/s/summary.csv"),
-        latencies_of_one_point(&folder, "whole/summary.csv")
+        second_point_latency_rows(&dir, "results/s/summary.csv"),
+        second_point_latency_rows(&dir, "whole/summary.csv")
     );
 }
 
 /// The variables and their first values are from the manuals of the schedulers: Kubernetes and AWS
 /// Batch count from 0; the users of Slurm and HyperQueue choose.
 #[test]
-fn schedulers_number_the_shards() {
-    let expected = undisturbed(FOUR);
-    for (variable, first, shard) in [
+fn auto_shard_uses_scheduler_task_index() {
+    let expected = baseline_results(FOUR_POINT_SWEEP);
+    for (variable, base_index, shard) in [
         ("SLURM_ARRAY_TASK_ID", 1, "auto"),
         ("SLURM_ARRAY_TASK_ID", 0, "auto"),
         ("JOB_COMPLETION_INDEX", 0, "auto/2"),
         ("AWS_BATCH_JOB_ARRAY_INDEX", 0, "auto/2"),
         ("HQ_TASK_ID", 1, "auto/2"),
     ] {
-        let folder = Folder::empty().file("s.toml", FOUR);
-        for index in [first, first + 1] {
-            let task = folder.edgelag(&format!("run s.toml --shard {shard} -o shards"));
+        let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+        for index in [base_index, base_index + 1] {
+            let task = dir.edgelag(&format!("run s.toml --shard {shard} -o shards"));
             task.env("SLURM_ARRAY_TASK_COUNT", "2")
                 .env(variable, &index.to_string())
                 .run()
                 .exits(0);
         }
 
-        assert_eq!(folder.names("shards"), ["1-of-2", "2-of-2"], "{variable}");
-        folder.edgelag("report shards").run().exits(0);
+        assert_eq!(dir.file_names("shards"), ["1-of-2", "2-of-2"], "{variable}");
+        dir.edgelag("report shards").run().exits(0);
         assert!(
-            folder.results("results/s") == expected,
+            dir.results("results/s") == expected,
             "{variable}: the bytes differ"
         );
     }
 }
 
 #[test]
-fn automatic_shards_need_the_numbers_of_a_job_array() {
-    let folder = Folder::empty().file("s.toml", FOUR);
-    let task = |shard: &str| folder.edgelag(&format!("run s.toml --shard {shard}"));
+fn auto_shard_requires_valid_job_array_variables() {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+    let task = |shard: &str| dir.edgelag(&format!("run s.toml --shard {shard}"));
     task("auto/2").run().exits(2).stderr_eq(str![[r#"
 error: invalid value 'auto/2' for '--shard <I/N>': not running in a job array: none of HQ_TASK_ID, SLURM_ARRAY_TASK_ID, AWS_BATCH_JOB_ARRAY_INDEX, JOB_COMPLETION_INDEX is set
 
@@ -292,11 +276,12 @@ For more information, try '--help'.
 }
 
 /// Merges the results while the second of two shards is missing.
-fn report_of_half(folder: &Folder, format: &str) -> String {
-    let ran = folder
+fn partial_report(dir: &TestDir, format: &str) -> String {
+    let output = dir
         .edgelag(&format!("report results/s-shards --format {format}"))
         .run();
-    ran.exits(5)
+    output
+        .exits(5)
         .stderr_eq(str![[r#"
 warning: the results are partial: 6 of 12 trials
   = note: 1 shard missing or incomplete: 2 of 2
@@ -309,38 +294,35 @@ warning: the results are partial: 6 of 12 trials
 
 /// One of two shards has half of the twelve trials.
 #[test]
-fn each_format_says_that_results_are_partial() {
-    let folder = Folder::empty().file("s.toml", FOUR);
-    folder.edgelag("run s.toml --shard 1/2").run().exits(0);
+fn every_format_flags_partial_results() {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
+    dir.edgelag("run s.toml --shard 1/2").run().exits(0);
 
     let notice = "Partial results: only 6 of 12 trials have finished";
-    assert!(report_of_half(&folder, "human").contains(&format!("Summary\n  {notice}")));
-    assert!(report_of_half(&folder, "markdown").contains(&format!("\n\n- {notice}")));
+    assert!(partial_report(&dir, "human").contains(&format!("Summary\n  {notice}")));
+    assert!(partial_report(&dir, "markdown").contains(&format!("\n\n- {notice}")));
 
-    let json: serde_json::Value = serde_json::from_str(&report_of_half(&folder, "json")).unwrap();
+    let json: serde_json::Value = serde_json::from_str(&partial_report(&dir, "json")).unwrap();
     assert!(json["partial"] == true && json["summary"][0] == notice);
-    let junit = report_of_half(&folder, "junit");
+    let junit = partial_report(&dir, "junit");
     assert!(
         junit.contains(r#"errors="1""#) && junit.contains(&format!("message=\"{notice}")),
         "{junit}"
     );
 
-    let page = folder.text("results/s/report.html");
+    let page = dir.text("results/s/report.html");
     assert!(page.contains(notice) && !page.contains("interrupted"));
 }
 
 /// Its trials are so long that the sweep cannot end before it is killed.
 #[test]
-fn a_run_without_finished_trials_has_no_results() {
-    let folder = Folder::empty().file("s.toml", FOUR.replace("10s", "1000000s"));
-    let mut sweep = folder.edgelag("run s.toml").start();
-    crate::edgelag::until("the file", || {
-        folder.at("results/s/trials.edgelag").exists()
-    });
+fn report_fails_without_finished_trials() {
+    let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP.replace("10s", "1000000s"));
+    let mut sweep = dir.edgelag("run s.toml").spawn();
+    crate::edgelag::wait_until("the file", || dir.join("results/s/trials.edgelag").exists());
     sweep.kill().unwrap();
     sweep.wait().unwrap();
-    folder
-        .edgelag("report results/s -o merged")
+    dir.edgelag("report results/s -o merged")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"

@@ -5,13 +5,13 @@ use std::process::Command;
 
 use edgelag_test_support::repository::root;
 
-use super::undisturbed;
-use crate::edgelag::{Folder, until};
+use super::baseline_results;
+use crate::edgelag::{TestDir, wait_until};
 
-const TASKS: &str = "4";
+const TASK_COUNT: &str = "4";
 
 /// A hundred points with ten trials each. A shard takes seconds, which leaves time to kill it.
-const HUNDRED: &str = r#"seed = 3
+const LARGE_SWEEP: &str = r#"seed = 3
 trials = 10
 duration = "2h"
 sample = "off"
@@ -35,43 +35,40 @@ mix = { read = 0.9, write = 0.1 }
 "#;
 
 /// Standard output of a Slurm command or of the example; `None` if it cannot be run or fails.
-fn output(folder: &Folder, program: impl AsRef<Path>, args: &[&str]) -> Option<String> {
-    let edgelag = Path::new(env!("CARGO_BIN_EXE_edgelag")).parent()?;
+fn run_command(dir: &TestDir, program: impl AsRef<Path>, args: &[&str]) -> Option<String> {
+    let bin_dir = Path::new(env!("CARGO_BIN_EXE_edgelag")).parent()?;
     let mut command = Command::new("sh");
     command
         .args(["-c", r#"PATH="$1:$PATH"; shift; exec "$@""#, "sh"])
-        .arg(edgelag)
+        .arg(bin_dir)
         .arg(program.as_ref());
 
-    let done = command
-        .args(args)
-        .current_dir(folder.at(""))
-        .output()
-        .ok()?;
-    done.status
+    let output = command.args(args).current_dir(dir.join("")).output().ok()?;
+    output
+        .status
         .success()
-        .then(|| String::from_utf8_lossy(&done.stdout).trim().to_owned())
+        .then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-fn example(name: &str) -> PathBuf {
+fn example_path(name: &str) -> PathBuf {
     root().join("tools/slurm").join(name)
 }
 
-fn wait_for_end(folder: &Folder, job: &str) {
-    let after = format!("--dependency=afterany:{job}");
-    output(
-        folder,
+fn wait_for_job(dir: &TestDir, job: &str) {
+    let dependency = format!("--dependency=afterany:{job}");
+    run_command(
+        dir,
         "sbatch",
-        &["--wait", "--output=/dev/null", &after, "--wrap=true"],
+        &["--wait", "--output=/dev/null", &dependency, "--wrap=true"],
     )
     .expect("it ends");
 }
 
 /// Waits until a shard has stored trials: its journal has grown since its header was written.
-fn wait_for_trials(folder: &Folder, shard: &str) {
-    let journal = folder.at(shard).join("trials.edgelag");
+fn wait_for_trials(dir: &TestDir, shard: &str) {
+    let journal = dir.join(shard).join("trials.edgelag");
     let mut sizes = std::collections::BTreeSet::new();
-    until("the third trial", || {
+    wait_until("the third trial", || {
         sizes.extend(std::fs::metadata(&journal).map(|file| file.len()));
         sizes.len() >= 3
     });
@@ -81,43 +78,44 @@ fn wait_for_trials(folder: &Folder, shard: &str) {
 /// the shards.
 #[test]
 #[ignore = "needs Slurm"]
-fn before_release_an_interrupted_job_array_gives_the_same_results() {
-    let folder = Folder::empty().file("s.toml", HUNDRED);
-    let state = output(&folder, "sinfo", &["--noheader", "--format=%t"]);
+fn before_release_interrupted_job_array_gives_same_results() {
+    let dir = TestDir::empty().file("s.toml", LARGE_SWEEP);
+    let state = run_command(&dir, "sinfo", &["--noheader", "--format=%t"]);
     assert!(
         state.is_some_and(|state| state.contains("idle")),
         "this test needs an idle Slurm cluster, such as that of tools/slurm/one-machine.sh"
     );
 
-    let expected = undisturbed(HUNDRED);
-    let array = format!("--array=1-{TASKS}");
-    let sbatch = example("sweep.sbatch").display().to_string();
-    let tasks = ["--parsable", &array, &sbatch, "s.toml", "results/s-shards"];
-    let killed = output(&folder, "sbatch", &tasks).expect("it takes jobs");
-    wait_for_trials(&folder, "results/s-shards/1-of-4");
-    output(&folder, "scancel", &["--signal=KILL", "--full", &killed]).expect("tasks are killed");
-    wait_for_end(&folder, &killed);
-    let complete = folder
-        .text(&format!("slurm-{killed}_1.out"))
+    let expected = baseline_results(LARGE_SWEEP);
+    let array = format!("--array=1-{TASK_COUNT}");
+    let sbatch = example_path("sweep.sbatch").display().to_string();
+    let sbatch_args = ["--parsable", &array, &sbatch, "s.toml", "results/s-shards"];
+    let array_job = run_command(&dir, "sbatch", &sbatch_args).expect("it takes jobs");
+    wait_for_trials(&dir, "results/s-shards/1-of-4");
+    run_command(&dir, "scancel", &["--signal=KILL", "--full", &array_job])
+        .expect("tasks are killed");
+    wait_for_job(&dir, &array_job);
+    let complete = dir
+        .text(&format!("slurm-{array_job}_1.out"))
         .contains("complete");
     assert!(!complete, "task 1 was to be killed");
 
-    let joined = output(
-        &folder,
-        example("submit.sh"),
-        &["s.toml", TASKS, "results/s"],
+    let merge_job = run_command(
+        &dir,
+        example_path("submit.sh"),
+        &["s.toml", TASK_COUNT, "results/s"],
     )
     .expect("it takes jobs");
-    wait_for_end(&folder, &joined);
+    wait_for_job(&dir, &merge_job);
 
-    let outputs = folder
-        .names("")
+    let log_files = dir
+        .file_names("")
         .into_iter()
         .filter(|name| name.ends_with("_1.out"));
-    let said: String = outputs.map(|name| folder.text(&name)).collect();
+    let logs: String = log_files.map(|name| dir.text(&name)).collect();
     assert!(
-        said.contains("resuming: "),
-        "the second array goes on where the first was killed: {said}"
+        logs.contains("resuming: "),
+        "the second array goes on where the first was killed: {logs}"
     );
-    assert!(folder.results("results/s") == expected, "the bytes differ");
+    assert!(dir.results("results/s") == expected, "the bytes differ");
 }

@@ -1,13 +1,13 @@
 //! The share of visible writes over time.
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// A write fills the edge cache for 1 s. Then the edge fetches from the upper cache, whose entry
 /// lives for 10 s and may be older than the write. With 20 reads per second, the edge fetches every
 /// 1.05 s, and the upper cache every 10.5 s: it still has the old value at 1.05 s with probability
 /// (10 − 1.05)/10.5 = 0.85, and at 5.25 s with 0.45.
 #[test]
-fn a_write_can_become_invisible_again() {
+fn write_can_become_invisible_again() {
     let text = r#"seed = 3
 trials = 4
 warmup = "100s"
@@ -32,14 +32,14 @@ arrivals.every = "50s"
 mix.write = 1
 "#;
 
-    let folder = Folder::empty().file("s.toml", text);
-    folder.edgelag("run s.toml").run().exits(0);
-    let table = folder.text("results/s/visibility.csv");
+    let dir = TestDir::empty().file("s.toml", text);
+    dir.edgelag("run s.toml").run().exits(0);
+    let table = dir.text("results/s/visibility.csv");
 
     for (delay, expected) in [("0.1", 1.0), ("1.5", 0.15), ("5.5", 0.55), ("12", 1.0)] {
-        let start = format!("s,,kv,*,probe,own,{delay},");
-        let Some(cells) = table.lines().find_map(|line| line.strip_prefix(&start)) else {
-            panic!("no row {start}\n{table}");
+        let prefix = format!("s,,kv,*,probe,own,{delay},");
+        let Some(cells) = table.lines().find_map(|line| line.strip_prefix(&prefix)) else {
+            panic!("no row {prefix}\n{table}");
         };
         let visible: f64 = cells.split(',').next().unwrap().parse().unwrap();
         // Three standard deviations of 400 writes.

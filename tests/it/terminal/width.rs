@@ -8,10 +8,10 @@ use edgelag_test_support::repository::root;
 use edgelag_test_support::scenario_text::SMALL;
 
 use super::width;
-use crate::edgelag::{Folder, Ran};
+use crate::edgelag::{CommandOutput, TestDir};
 
 /// The exit code of a Rust program that panics.
-const PANIC: i32 = 101;
+const PANIC_EXIT_CODE: i32 = 101;
 
 /// Lists, errors, and results of the included scenarios. Runs are short: only their texts matter.
 const COMMANDS: [&str; 26] = [
@@ -43,7 +43,7 @@ const COMMANDS: [&str; 26] = [
     "why @quickstart.toml --location Atlantis",
 ];
 
-fn run(folder: &Folder, command: &str) -> Ran {
+fn run(dir: &TestDir, command: &str) -> CommandOutput {
     let scenarios = root().join("scenarios");
     // Copied files have short paths, as in the folder of a project.
     for entry in fs::read_dir(&scenarios).unwrap() {
@@ -51,56 +51,55 @@ fn run(folder: &Folder, command: &str) -> Ran {
         if path.is_file() {
             fs::copy(
                 &path,
-                folder.at(&path.file_name().unwrap().to_string_lossy()),
+                dir.join(&path.file_name().unwrap().to_string_lossy()),
             )
             .unwrap();
         }
     }
 
-    folder
-        .edgelag(&command.replace('@', ""))
+    dir.edgelag(&command.replace('@', ""))
         .env("COLUMNS", "80")
         .run()
 }
 
 /// Words that cannot be broken, such as paths, may be wider.
 fn is_too_wide(line: &str, columns: usize) -> bool {
-    let longest = line
+    let longest_word = line
         .split_whitespace()
         .map(UnicodeWidthStr::width)
         .max()
         .unwrap_or(0);
-    width(line) > columns && longest < 60
+    width(line) > columns && longest_word < 60
 }
 
 #[test]
 #[ignore = "slow"]
-fn summaries_fit_100_columns_and_all_else_80() {
+fn summaries_fit_100_columns_and_other_output_fits_80() {
     for command in COMMANDS {
-        let ran = run(&Folder::empty(), command);
-        let output = ran.stdout();
-        let messages = ran.stderr();
-        assert_ne!(ran.code(), PANIC, "{command}: {messages}");
-        assert!(!output.is_empty() || !messages.is_empty(), "{command}");
+        let result = run(&TestDir::empty(), command);
+        let stdout = result.stdout();
+        let stderr = result.stderr();
+        assert_ne!(result.code(), PANIC_EXIT_CODE, "{command}: {stderr}");
+        assert!(!stdout.is_empty() || !stderr.is_empty(), "{command}");
 
         let has_summary = command.starts_with("run") || command.starts_with("why");
         let columns = if has_summary { 100 } else { 80 };
-        let mut wide: Vec<&str> = output
+        let mut wide_lines: Vec<&str> = stdout
             .lines()
-            .filter(|it| is_too_wide(it, columns))
+            .filter(|line| is_too_wide(line, columns))
             .collect();
-        wide.extend(messages.lines().filter(|it| is_too_wide(it, 80)));
+        wide_lines.extend(stderr.lines().filter(|line| is_too_wide(line, 80)));
         assert!(
-            wide.is_empty(),
+            wide_lines.is_empty(),
             "{command}: {} lines, such as\n{}",
-            wide.len(),
-            wide[..wide.len().min(9)].join("\n")
+            wide_lines.len(),
+            wide_lines[..wide_lines.len().min(9)].join("\n")
         );
     }
 }
 
-fn widest_line(folder: &Folder, args: &str, columns: Option<&str>) -> usize {
-    let mut command = folder.edgelag(args);
+fn max_line_width(dir: &TestDir, args: &str, columns: Option<&str>) -> usize {
+    let mut command = dir.edgelag(args);
     if let Some(columns) = columns {
         command = command.env("COLUMNS", columns);
     }
@@ -117,24 +116,24 @@ fn widest_line(folder: &Folder, args: &str, columns: Option<&str>) -> usize {
 /// Lists use the width of the terminal. Without one, they keep whole lines, which other programs
 /// can search.
 #[test]
-fn other_widths_are_used() {
-    let folder = Folder::with_small();
+fn output_adapts_to_terminal_width() {
+    let dir = TestDir::with_small();
 
-    assert!(widest_line(&folder, "list metrics", None) > 120);
-    assert!((100..=120).contains(&widest_line(&folder, "list metrics", Some("120"))));
-    assert!(widest_line(&folder, "list metrics", Some("60")) <= 60);
-    assert!(widest_line(&folder, "run small.toml -v", None) <= 100);
+    assert!(max_line_width(&dir, "list metrics", None) > 120);
+    assert!((100..=120).contains(&max_line_width(&dir, "list metrics", Some("120"))));
+    assert!(max_line_width(&dir, "list metrics", Some("60")) <= 60);
+    assert!(max_line_width(&dir, "run small.toml -v", None) <= 100);
 }
 
 /// A title that changes its own direction and hides a letter. The loader rejects control
 /// characters.
 #[test]
 #[ignore = "slow"]
-fn hidden_characters_in_names_become_visible() {
+fn escapes_invisible_characters_in_names() {
     const HIDDEN: &str = "\\u202E \\U000E0041";
     let text = format!("title = \"{HIDDEN}\"\n{SMALL}");
     let labels = format!("{text}[sweep]\n\"title\" = [\"{HIDDEN} a\", \"{HIDDEN} b\"]\n");
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("s.toml", text)
         .file("labels.toml", labels);
 
@@ -149,14 +148,14 @@ fn hidden_characters_in_names_become_visible() {
         "check labels.toml",
         "run labels.toml -v",
     ] {
-        let ran = folder.edgelag(command).run();
-        let printed = ran.stdout() + &ran.stderr();
-        let hidden = printed
+        let result = dir.edgelag(command).run();
+        let output = result.stdout() + &result.stderr();
+        let hidden = output
             .chars()
             .find(|c| (c.is_control() && *c != '\n') || "\u{202e}\u{e0041}".contains(*c));
-        assert!(hidden.is_none(), "{command}: {hidden:?} in\n{printed}");
+        assert!(hidden.is_none(), "{command}: {hidden:?} in\n{output}");
     }
 
-    let title = folder.edgelag("check s.toml").run().exits(0).stdout();
+    let title = dir.edgelag("check s.toml").run().exits(0).stdout();
     assert!(title.contains(r"\u{202e} \u{e0041}"), "{title}");
 }

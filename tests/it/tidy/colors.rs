@@ -1,10 +1,10 @@
 //! A color has one meaning in the charts, on the pages and in the game.
 
-use super::{assert_none, files};
+use super::{assert_no_violations, files};
 
 const CHARTS: &str = include_str!("../../../src/report/charts/style.rs");
 const THEME: &str = include_str!("../../../src/report/page/theme.css");
-const GAME: &str = include_str!("../../../src/teach/pages/catch/page.css");
+const GAME: &str = include_str!("../../../src/teach/pages/game/page.css");
 
 /// The text between the first `start` and the next `end`.
 fn between<'a>(text: &'a str, start: &str, end: char) -> &'a str {
@@ -13,7 +13,7 @@ fn between<'a>(text: &'a str, start: &str, end: char) -> &'a str {
 }
 
 /// The light and the dark color of a constant of the charts, as CSS writes them.
-fn of_charts(name: &str) -> String {
+fn chart_color(name: &str) -> String {
     let light = between(CHARTS, &format!("const {name}: RGBColor = RGBColor("), ')');
     let light = light.replace("0x", "").replace(", ", "");
     let dark = between(CHARTS, &format!("({name}, \""), '"');
@@ -21,8 +21,8 @@ fn of_charts(name: &str) -> String {
 }
 
 #[test]
-fn pages_and_game_have_the_colors_of_the_charts() {
-    let meanings = [
+fn page_and_game_colors_match_charts() {
+    let mappings = [
         (THEME, "--old", "OLD"),
         (THEME, "--new", "NEW"),
         (THEME, "--failed", "FAILED"),
@@ -32,15 +32,15 @@ fn pages_and_game_have_the_colors_of_the_charts() {
         (GAME, "--failed", "FAILED"),
     ];
 
-    for (style, variable, constant) in meanings {
+    for (style, variable, constant) in mappings {
         let color = between(style, &format!("{variable}: "), ';');
-        assert_eq!(color, of_charts(constant), "{variable}");
+        assert_eq!(color, chart_color(constant), "{variable}");
     }
 }
 
 /// Browsers silently paint an unknown variable black, or not at all.
 #[test]
-fn style_sheets_use_only_variables_that_their_page_defines() {
+fn stylesheets_use_only_defined_variables() {
     let pages: [&[&str]; 3] = [
         &["src/report/page"],
         &[
@@ -51,10 +51,10 @@ fn style_sheets_use_only_variables_that_their_page_defines() {
         &["src/teach/pages/catch"],
     ];
 
-    let mut wrong = Vec::new();
-    for folders in pages {
-        let of_folders = folders.iter().map(|folder| files(folder, &["css", "js"]));
-        let sources: Vec<_> = of_folders.flatten().collect();
+    let mut violations = Vec::new();
+    for dirs in pages {
+        let files_per_dir = dirs.iter().map(|dir| files(dir, &["css", "js"]));
+        let sources: Vec<_> = files_per_dir.flatten().collect();
         let is_defined = |name: &str| {
             let forms = [format!("--{name}:"), format!("\"--{name}\"")];
             let defines = |text: &str| forms.iter().any(|form| text.contains(form));
@@ -66,11 +66,11 @@ fn style_sheets_use_only_variables_that_their_page_defines() {
                 let name = rest.split(')').next().unwrap();
                 // A fallback follows a comma, and scripts compute names with `$`.
                 if !name.contains([',', '$']) && !is_defined(name) {
-                    wrong.push(format!("{file}: --{name}"));
+                    violations.push(format!("{file}: --{name}"));
                 }
             }
         }
     }
 
-    assert_none(wrong);
+    assert_no_violations(violations);
 }

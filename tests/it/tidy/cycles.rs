@@ -2,52 +2,53 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{assert_none, code, modules_after, product_files, without_tests};
+use super::{assert_no_violations, code_lines, modules_after, production_files, without_tests};
 
 /// The top-level modules of each crate form layers.
 #[test]
-fn no_folders_import_each_other_in_a_circle() {
+fn top_level_module_imports_are_acyclic() {
     let mut graph: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for (name, text) in product_files("src") {
+    for (name, text) in production_files("src") {
         let path: Vec<&str> = name.trim_end_matches(".rs").split('/').collect();
-        let [_, package, own, ..] = path[..] else {
+        let [_, package, importer, ..] = path[..] else {
             continue;
         };
 
-        let used = code(without_tests(&text))
+        let deps = code_lines(without_tests(&text))
             .flat_map(|(_, line)| modules_after(line, "crate::"))
-            .filter(|&used| used != own)
-            .map(|used| format!("{package}/{used}"));
+            .filter(|&dep| dep != importer)
+            .map(|dep| format!("{package}/{dep}"));
         graph
-            .entry(format!("{package}/{own}"))
+            .entry(format!("{package}/{importer}"))
             .or_default()
-            .extend(used);
+            .extend(deps);
     }
 
     // Items at the root of a crate, such as `World`, are not modules.
     let modules: BTreeSet<String> = graph.keys().cloned().collect();
-    for used in graph.values_mut() {
-        used.retain(|used| modules.contains(used));
+    for deps in graph.values_mut() {
+        deps.retain(|dep| modules.contains(dep));
     }
     assert_acyclic(graph);
 }
 
 /// Removes modules that import no remaining one, until only cycles and their users remain.
 #[track_caller]
-fn assert_acyclic(mut open: BTreeMap<String, BTreeSet<String>>) {
-    while let Some(free) = open
+fn assert_acyclic(mut graph: BTreeMap<String, BTreeSet<String>>) {
+    while let Some(leaf) = graph
         .iter()
-        .find(|(_, used)| used.is_empty())
+        .find(|(_, deps)| deps.is_empty())
         .map(|(name, _)| name.clone())
     {
-        open.remove(&free);
-        for used in open.values_mut() {
-            used.remove(&free);
+        graph.remove(&leaf);
+        for deps in graph.values_mut() {
+            deps.remove(&leaf);
         }
     }
 
-    assert_none(
-        open.iter()
-            .map(|(name, used)| format!("{name} imports {used:?}")),
+    assert_no_violations(
+        graph
+            .iter()
+            .map(|(name, deps)| format!("{name} imports {deps:?}")),
     );
 }

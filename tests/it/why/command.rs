@@ -10,29 +10,29 @@ use edgelag_test_support::repository::has_extension;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like, stored};
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 const RESULTS: &str = "results/small";
 
 /// Asserts that the manifest lists all other files of [`RESULTS`].
 #[track_caller]
-fn assert_all_are_listed(folder: &Folder) {
-    let files = folder.json("results/small/run.json")["files"].clone();
-    let mut listed: Vec<String> = serde_json::from_value(files).unwrap();
-    listed.push("run.json".to_owned());
-    listed.sort();
-    assert_eq!(listed, folder.names(RESULTS));
+fn assert_manifest_is_complete(dir: &TestDir) {
+    let files = dir.json("results/small/run.json")["files"].clone();
+    let mut manifest_files: Vec<String> = serde_json::from_value(files).unwrap();
+    manifest_files.push("run.json".to_owned());
+    manifest_files.sort();
+    assert_eq!(manifest_files, dir.file_names(RESULTS));
 }
 
-fn has_result(folder: &Folder, name: &str) -> bool {
-    folder.at(RESULTS).join(name).exists()
+fn has_result(dir: &TestDir, name: &str) -> bool {
+    dir.join(RESULTS).join(name).exists()
 }
 
 /// The reads that `why` explains with these options, as JSON.
 #[track_caller]
-fn explained_reads(folder: &Folder, options: &str) -> Vec<Value> {
+fn explained_reads(dir: &TestDir, options: &str) -> Vec<Value> {
     let command = format!("why small.toml --force -o out --format json {options}");
-    let output = folder.edgelag(&command).run().exits(0).json();
+    let output = dir.edgelag(&command).run().exits(0).json();
     output["reads"].as_array().unwrap().clone()
 }
 
@@ -40,11 +40,11 @@ fn explained_reads(folder: &Folder, options: &str) -> Vec<Value> {
 /// and the next run removes them.
 #[test]
 #[ignore = "slow"]
-fn explanations_are_part_of_the_results() {
-    let folder = Folder::with_small();
-    folder.edgelag("run small.toml -q").run().exits(0);
-    let before = folder.results("results/small");
-    let output = folder
+fn manifest_tracks_explanation_files() {
+    let dir = TestDir::with_small();
+    dir.edgelag("run small.toml -q").run().exits(0);
+    let before = dir.results("results/small");
+    let output = dir
         .edgelag("why results/small --count 2")
         .run()
         .exits(0)
@@ -55,59 +55,58 @@ fn explanations_are_part_of_the_results() {
         "{output}"
     );
 
-    assert!(has_result(&folder, "why.csv") && has_result(&folder, "why-2.svg"));
-    assert_all_are_listed(&folder);
+    assert!(has_result(&dir, "why.csv") && has_result(&dir, "why-2.svg"));
+    assert_manifest_is_complete(&dir);
     for (name, bytes) in &before {
         if name == "run.json" || name == "report.html" {
             continue;
         }
         assert!(
-            folder.bytes(&format!("results/small/{name}")) == *bytes,
+            dir.bytes(&format!("results/small/{name}")) == *bytes,
             "{name}"
         );
     }
 
-    let page = folder.text("results/small/report.html");
+    let page = dir.text("results/small/report.html");
     assert!(page.contains("purge on each write: "));
-    folder.edgelag("report results/small").run().exits(0);
-    assert!(folder.text("results/small/report.html") == page);
+    dir.edgelag("report results/small").run().exits(0);
+    assert!(dir.text("results/small/report.html") == page);
 
-    folder.edgelag("why results/small --at 10s").run().exits(0);
-    assert!(has_result(&folder, "why-1.svg") && !has_result(&folder, "why-2.svg"));
-    assert_all_are_listed(&folder);
+    dir.edgelag("why results/small --at 10s").run().exits(0);
+    assert!(has_result(&dir, "why-1.svg") && !has_result(&dir, "why-2.svg"));
+    assert_manifest_is_complete(&dir);
 
-    let page = folder.text("results/small/report.html");
+    let page = dir.text("results/small/report.html");
     assert_eq!(page.matches("purge on each write: <code>").count(), 1);
 
-    folder.edgelag("run small.toml -q").run().exits(0);
-    assert_eq!(folder.results("results/small"), before);
+    dir.edgelag("run small.toml -q").run().exits(0);
+    assert_eq!(dir.results("results/small"), before);
 }
 
 /// A scenario without results gives the same explanation, in a folder that a later run may use.
 #[test]
 #[ignore = "slow"]
-fn a_scenario_is_explained_without_a_run() {
-    let folder = Folder::with_small();
-    let output = folder.edgelag("why small.toml").run().exits(0).stdout();
+fn explains_scenario_without_prior_run() {
+    let dir = TestDir::with_small();
+    let output = dir.edgelag("why small.toml").run().exits(0).stdout();
     assert_text(&output, stored("why/small_scenario"));
 
-    assert_all_are_listed(&folder);
-    let table = folder.text("results/small/why.csv");
-    let page = folder.text("results/small/report.html");
+    assert_manifest_is_complete(&dir);
+    let table = dir.text("results/small/why.csv");
+    let page = dir.text("results/small/report.html");
     assert!(page.contains("Reads are stale because"));
 
-    let again = folder.edgelag("why results/small").run().exits(0).stdout();
-    assert_eq!(again, output);
-    assert_eq!(folder.text("results/small/why.csv"), table);
+    let second_output = dir.edgelag("why results/small").run().exits(0).stdout();
+    assert_eq!(second_output, output);
+    assert_eq!(dir.text("results/small/why.csv"), table);
 
     // The run explains one read itself, without fixes.
-    folder.edgelag("run small.toml -q").run().exits(0);
-    assert!(!has_result(&folder, "why-2.svg"));
-    let page = folder.text("results/small/report.html");
+    dir.edgelag("run small.toml -q").run().exits(0);
+    assert!(!has_result(&dir, "why-2.svg"));
+    let page = dir.text("results/small/report.html");
     assert!(!page.contains("purge on each write: "));
 
-    folder
-        .edgelag("why small.toml --seed 8")
+    dir.edgelag("why small.toml --seed 8")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -115,19 +114,18 @@ error: results/small contains results from a different scenario or settings
   = help: choose another folder with --out, or replace run.json and the report there with --force
 
 "#]]);
-    folder
-        .edgelag("why small.toml --seed 8 -o other -q")
+    dir.edgelag("why small.toml --seed 8 -o other -q")
         .run()
         .exits(0)
-        .prints_nothing();
-    assert!(folder.names("other").contains(&"why-1.svg".to_owned()));
+        .no_stdout();
+    assert!(dir.file_names("other").contains(&"why-1.svg".to_owned()));
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_read_can_be_selected_by_its_properties() {
-    let folder = Folder::with_small();
-    let read = &explained_reads(&folder, "--each-cause")[0];
+fn selects_read_by_location_key_and_time() {
+    let dir = TestDir::with_small();
+    let read = &explained_reads(&dir, "--each-cause")[0];
     assert_eq!(read["pick"], read["cause"]);
 
     let micros = read["begun_ns"].as_u64().unwrap() / 1_000;
@@ -136,20 +134,20 @@ fn a_read_can_be_selected_by_its_properties() {
         "--location {location} --key {} --at {micros}us",
         read["key"]
     );
-    let [same] = &explained_reads(&folder, &options)[..] else {
+    let [selected_read] = &explained_reads(&dir, &options)[..] else {
         panic!("one read is selected");
     };
 
-    assert_eq!(same["pick"], "chosen");
+    assert_eq!(selected_read["pick"], "chosen");
     for field in ["begun_ns", "stale_by_ns", "missed", "story"] {
-        assert_eq!(same[field], read[field]);
+        assert_eq!(selected_read[field], read[field]);
     }
 }
 
 /// W = 2, and the second and third acknowledgments arrive simultaneously.
 #[test]
-fn only_the_acknowledgments_that_a_write_needs_are_named() {
-    let read = &explained_reads(&Folder::with_small(), "--each-cause")[0];
+fn lists_only_acks_needed_for_quorum() {
+    let read = &explained_reads(&TestDir::with_small(), "--each-cause")[0];
     assert_eq!(
         read["missed"]["acknowledged_by"].as_array().unwrap().len(),
         2
@@ -159,7 +157,7 @@ fn only_the_acknowledgments_that_a_write_needs_are_named() {
 /// Keys of a trace have names, which may be numbers. By hand: the read of `7` at 3 s returns what
 /// was written before 2 s.
 #[test]
-fn keys_of_a_trace_are_named() {
+fn identifies_trace_keys_by_name() {
     let text = indoc! {r#"
         trials = 1
         duration = "9s"
@@ -182,12 +180,9 @@ fn keys_of_a_trace_are_named() {
         3,7,get
     "};
 
-    let folder = Folder::empty().file("case.toml", text).file("t.csv", rows);
+    let dir = TestDir::empty().file("case.toml", text).file("t.csv", rows);
     for key in ["", " --key 7"] {
-        let run = folder
-            .edgelag(&format!("why case.toml{key}"))
-            .run()
-            .exits(0);
+        let run = dir.edgelag(&format!("why case.toml{key}")).run().exits(0);
         assert!(
             run.stdout().contains("key 7 in Frankfurt at 3.000 s"),
             "{}",
@@ -195,11 +190,7 @@ fn keys_of_a_trace_are_named() {
         );
     }
 
-    let fresh = folder
-        .edgelag("why case.toml --key 8")
-        .run()
-        .exits(0)
-        .stdout();
+    let fresh = dir.edgelag("why case.toml --key 8").run().exits(0).stdout();
     assert_text(
         fresh,
         str![[r#"
@@ -214,7 +205,7 @@ No stale reads: all 1 measured reads of key 8 in trial 0 returned the newest
 /// one. With a TTL of 5 s, the three later reads are stale. With 500 ms, the cache fetches the key
 /// again.
 #[test]
-fn a_read_of_a_trace_is_selected_by_its_time_there() {
+fn selects_trace_read_by_timestamp() {
     let text = indoc! {r#"
         trials = 1
         duration = "9s"
@@ -239,32 +230,32 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         2026-03-02T08:00:04Z,7,get
         2026-03-02T08:00:05Z,7,get
     "};
-    let folder = Folder::empty().file("case.toml", text).file("t.csv", rows);
+    let dir = TestDir::empty().file("case.toml", text).file("t.csv", rows);
 
-    let explained = folder
+    let explanation = dir
         .edgelag("why case.toml --at 2026-03-02T08:00:04Z")
         .run()
         .exits(0)
         .stdout();
 
     assert!(
-        explained.contains("key 7 in Frankfurt at 3.000 s"),
-        "{explained}"
+        explanation.contains("key 7 in Frankfurt at 3.000 s"),
+        "{explanation}"
     );
-    assert!(explained.contains("write_through=1"), "{explained}");
+    assert!(explanation.contains("write_through=1"), "{explanation}");
 
     // From `date --date=2026-03-02T08:00:01Z +%s` of GNU coreutils.
     assert!(
-        explained.contains("0 s is 1772438401 s (2026-03-02T08:00:01Z) in t.csv\n"),
-        "{explained}"
+        explanation.contains("0 s is 1772438401 s (2026-03-02T08:00:01Z) in t.csv\n"),
+        "{explanation}"
     );
-    assert_text(&explained, stored("why/read_of_a_trace"));
+    assert_text(&explanation, stored("why/read_of_a_trace"));
 
-    let early = folder
+    let before_trace = dir
         .edgelag("why case.toml --at 2026-03-02T08:00:00Z")
         .run()
         .exits(2);
-    early.stderr_eq(str![[r#"
+    before_trace.stderr_eq(str![[r#"
 warning: one trial gives no confidence intervals; set `trials` to 2 or more (2 of 2 points, first: ttl=500ms)
  --> case.toml:1:10
   |
@@ -274,9 +265,9 @@ error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 17724
 
 "#]]);
 
-    let unmeasured =
-        folder.edgelag("why case.toml --at 2026-03-02T08:00:04Z --set warmup=3500ms -o near");
-    let nearest = unmeasured.run().exits(0).stdout();
+    let during_warmup =
+        dir.edgelag("why case.toml --at 2026-03-02T08:00:04Z --set warmup=3500ms -o near");
+    let nearest = during_warmup.run().exits(0).stdout();
     assert!(
         nearest.contains("The stale read nearest to the requested time"),
         "{nearest}"
@@ -312,7 +303,7 @@ fn trace_with_key(own_key: &str) -> String {
 
 /// Both namespaces have a key 0. The names say which one is meant.
 #[test]
-fn the_name_of_a_key_selects_its_namespace() {
+fn key_name_selects_namespace() {
     let text = formatdoc! {r#"
         trials = 1
         duration = "9s"
@@ -321,27 +312,26 @@ fn the_name_of_a_key_selects_its_namespace() {
         a = namespace_with_trace("a"),
         b = namespace_with_trace("b"),
     };
-    let folder = Folder::empty()
+    let dir = TestDir::empty()
         .file("case.toml", text)
         .file("a.csv", trace_with_key("x"))
         .file("b.csv", trace_with_key("-y"));
 
-    for (key, of) in [
+    for (key, expected) in [
         ("x", "key x of a"),
         ("-y", "key -y of b"),
         ("both --namespace b", "key both of b"),
     ] {
-        let run = folder
+        let run = dir
             .edgelag(&format!("why case.toml --key {key}"))
             .run()
             .exits(0);
-        assert!(run.stdout().contains(of), "{}", run.stdout());
+        assert!(run.stdout().contains(expected), "{}", run.stdout());
     }
 
     let mut messages = Transcript::default();
     for key in ["both", "1"] {
-        folder
-            .edgelag(&format!("why case.toml --key {key}"))
+        dir.edgelag(&format!("why case.toml --key {key}"))
             .run()
             .exits(2)
             .add_stderr_to(&mut messages, key);
@@ -352,8 +342,8 @@ fn the_name_of_a_key_selects_its_namespace() {
 }
 
 #[test]
-fn invalid_requests_are_reported() {
-    let folder = Folder::with_small();
+fn rejects_invalid_queries() {
+    let dir = TestDir::with_small();
 
     let mut messages = Transcript::default();
     for args in [
@@ -367,17 +357,16 @@ fn invalid_requests_are_reported() {
         "why nothing.toml",
         "why .",
     ] {
-        folder
-            .edgelag(args)
+        dir.edgelag(args)
             .run()
             .exits(2)
-            .prints_nothing()
+            .no_stdout()
             .add_stderr_to(&mut messages, args);
     }
 
     messages.assert_eq(stored("why/command/invalid_requests_are_reported"));
 
-    folder
+    dir
         .edgelag("why small.toml")
         .set(r#"namespace.kv.conflicts="counter""#)
         .set("namespace.kv.cache={}")
@@ -388,14 +377,14 @@ error: a history needs totally ordered versions for each key, but the replicas o
   = help: set `conflicts = "arrival"` or a clock for this namespace
 
 "#]]);
-    assert_eq!(folder.names("."), ["small.toml"]);
+    assert_eq!(dir.file_names("."), ["small.toml"]);
 }
 
 /// A strict quorum has no stale reads. The command reports this and writes no files.
 #[test]
-fn no_stale_reads_are_not_an_error() {
-    let folder = Folder::with_small();
-    let output = folder
+fn succeeds_without_stale_reads() {
+    let dir = TestDir::with_small();
+    let output = dir
         .edgelag("why small.toml")
         .set("namespace.kv.cache={}")
         .set("namespace.kv.replication.quorum.r=2")
@@ -411,19 +400,19 @@ No stale reads: all [..] measured reads in trial 0 returned the newest version
 
 "#]],
     );
-    assert_eq!(folder.names("."), ["small.toml"]);
+    assert_eq!(dir.file_names("."), ["small.toml"]);
 }
 
 /// Without reads, the message does not claim that reads are fresh.
 #[test]
-fn trials_without_reads_are_reported() {
-    let folder = Folder::with_small();
-    let writes = folder
+fn reports_trial_without_reads() {
+    let dir = TestDir::with_small();
+    let output = dir
         .edgelag("why small.toml")
         .set("client.users.mix={ write = 1 }")
         .run()
         .exits(0);
-    writes.stdout_eq(str![[r#"
+    output.stdout_eq(str![[r#"
 No reads to explain: no measured read in trial 0 succeeded.
 
 "#]]);
@@ -432,33 +421,31 @@ No reads to explain: no measured read in trial 0 succeeded.
 /// An unsuitable folder is rejected with a suggested fix.
 #[test]
 #[ignore = "slow"]
-fn an_unsuitable_folder_is_refused() {
-    let folder = Folder::with_small();
-    folder.edgelag("run small.toml -q").run().exits(0);
+fn rejects_unusable_directory_with_hint() {
+    let dir = TestDir::with_small();
+    dir.edgelag("run small.toml -q").run().exits(0);
 
-    let mut older = folder.json("results/small/run.json");
-    older.as_object_mut().unwrap().remove("title");
-    fs::write(folder.at("results/small/run.json"), older.to_string()).unwrap();
-    folder
+    let mut old_manifest = dir.json("results/small/run.json");
+    old_manifest.as_object_mut().unwrap().remove("title");
+    fs::write(dir.join("results/small/run.json"), old_manifest.to_string()).unwrap();
+    dir
         .edgelag("why results/small")
         .run()
         .exits(2)
-        .prints_nothing()
+        .no_stdout()
         .stderr_like(str![[r#"
 error: in results/small: run.json: invalid, or written by another version of edgelag: missing field `title` at line 1 column [..]
   = help: run the scenario again, or choose another folder with --out
 
 "#]]);
 
-    assert!(!has_result(&folder, "why-2.svg"));
+    assert!(!has_result(&dir, "why-2.svg"));
 
-    folder
-        .edgelag("why results/small -q -o other")
+    dir.edgelag("why results/small -q -o other")
         .run()
         .exits(0)
-        .prints_nothing();
-    folder
-        .edgelag("why small.toml -o small.toml/x")
+        .no_stdout();
+    dir.edgelag("why small.toml -o small.toml/x")
         .run()
         .exits(4)
         .stderr_eq(str![[r#"
@@ -466,8 +453,7 @@ error: opening small.toml/x: Not a directory (os error 20)
   = help: choose another folder with --out
 
 "#]]);
-    folder
-        .edgelag("why small.toml -q --seed 8 -o other")
+    dir.edgelag("why small.toml -q --seed 8 -o other")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -475,30 +461,28 @@ error: other contains results from a different scenario or settings
   = help: choose another folder with --out, or replace run.json and the report there with --force
 
 "#]]);
-    folder
-        .edgelag("why small.toml -q --seed 8 -o other --force")
+    dir.edgelag("why small.toml -q --seed 8 -o other --force")
         .run()
         .exits(0)
-        .prints_nothing();
+        .no_stdout();
 }
 
 /// Results of another version cause a warning.
 #[test]
-fn results_of_another_version_cause_a_warning() {
-    let folder = Folder::with_small();
-    folder
-        .edgelag("run small.toml -q --trials 1 -o out")
+fn warns_on_version_or_fingerprint_mismatch() {
+    let dir = TestDir::with_small();
+    dir.edgelag("run small.toml -q --trials 1 -o out")
         .run()
         .exits(0);
 
-    let manifest_text = folder.text("out/run.json");
+    let manifest_text = dir.text("out/run.json");
     let version = env!("CARGO_PKG_VERSION");
     fs::write(
-        folder.at("out/run.json"),
+        dir.join("out/run.json"),
         manifest_text.replacen(version, "0.0.1", 1),
     )
     .unwrap();
-    folder.edgelag("why out").run().exits(0).stderr_eq(str![[r#"
+    dir.edgelag("why out").run().exits(0).stderr_eq(str![[r#"
 warning: the results were written by edgelag 0.0.1, this is [VERSION]; trials may differ
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
  --> small:2:10
@@ -508,11 +492,11 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
 
 "#]]);
 
-    let mut other = folder.json("out/run.json");
-    other["edgelag"] = version.into();
-    other["cases"][0]["fingerprint"] = "0000000000000000".into();
-    fs::write(folder.at("out/run.json"), other.to_string()).unwrap();
-    folder.edgelag("why out").run().exits(0).stderr_eq(str![[r#"
+    let mut manifest = dir.json("out/run.json");
+    manifest["edgelag"] = version.into();
+    manifest["cases"][0]["fingerprint"] = "0000000000000000".into();
+    fs::write(dir.join("out/run.json"), manifest.to_string()).unwrap();
+    dir.edgelag("why out").run().exits(0).stderr_eq(str![[r#"
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
  --> small:2:10
   |
@@ -527,45 +511,45 @@ warning: the repeated trial differs from the one in the results folder; the expl
 /// Names are escaped in the text, the table and the charts.
 #[test]
 #[ignore = "slow"]
-fn hostile_names_are_escaped() {
+fn escapes_malicious_names() {
     let names = [
         "<script>alert(1)</script>",
         r#"=HYPERLINK("http://x")"#,
         r#"🦀 & 'co' "x" مرحبا"#,
     ];
     let [a, b, c] = names.map(|name| format!("{name:?}"));
-    let own = formatdoc! {"
+    let custom_locations = formatdoc! {"
         [locations.own.{a}]
         [locations.own.{b}]
         [locations.own.{c}]
         [network]"};
     let text = SMALL
-        .replace("[network]", &own)
+        .replace("[network]", &custom_locations)
         .replace("\"FRA\"", &a)
         .replace("\"SIN\"", &b)
         .replace("\"IAD\"", &c)
         .replace("namespace.kv", &format!("namespace.{a}"))
         .replace(r#"namespace = "kv""#, &format!("namespace = {a}"));
 
-    let folder = Folder::empty().file("small.toml", text);
-    let output = folder.edgelag("why small.toml").run().exits(0).stdout();
+    let dir = TestDir::empty().file("small.toml", text);
+    let output = dir.edgelag("why small.toml").run().exits(0).stdout();
     assert!(
         output.contains(names[0]) && !output.contains('\u{1b}'),
         "{output}"
     );
 
-    for row in folder.table("results/small/why.csv") {
+    for row in dir.table("results/small/why.csv") {
         for cell in row.values() {
             assert!(!cell.starts_with(['=', '+', '-', '@']), "{cell}");
         }
     }
 
-    let diagrams = folder
-        .names("results/small")
+    let diagrams = dir
+        .file_names("results/small")
         .into_iter()
         .filter(|name| has_extension(name, "svg"));
     for name in diagrams {
-        let svg = folder.text(&format!("results/small/{name}"));
+        let svg = dir.text(&format!("results/small/{name}"));
         assert!(!svg.contains("<script"), "{name}");
         // The chart of the fixes names no location.
         assert_eq!(
@@ -577,32 +561,27 @@ fn hostile_names_are_escaped() {
     }
 
     // The suggested settings are valid.
-    let json = folder
+    let json = dir
         .edgelag("why small.toml -o out --format json")
         .run()
         .exits(0)
         .json();
     let setting = json["fixes"][0]["settings"][0].as_str().unwrap();
-    folder
-        .edgelag("check small.toml")
-        .set(setting)
-        .run()
-        .exits(0);
+    dir.edgelag("check small.toml").set(setting).run().exits(0);
 }
 
 /// One read is explained unless more are requested.
 #[test]
 #[ignore = "slow"]
-fn the_number_of_explained_reads_is_limited() {
-    let folder = Folder::with_small();
-    let count = |options: &str| explained_reads(&folder, options).len();
+fn count_option_limits_explained_reads() {
+    let dir = TestDir::with_small();
+    let count = |options: &str| explained_reads(&dir, options).len();
 
     assert_eq!(count(""), 1);
     assert_eq!(count("--count 2"), 2);
     assert_eq!(count("--each-cause"), count("--each-cause --count 9"));
 
-    folder
-        .edgelag("why small.toml --count 0")
+    dir.edgelag("why small.toml --count 0")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
@@ -615,11 +594,11 @@ For more information, try '--help'.
 
 /// Without an earlier run, the folder stores the command that explains the same reads again.
 #[test]
-fn the_stored_command_selects_the_same_reads() {
-    let folder = Folder::with_small();
+fn manifest_command_preserves_read_selection() {
+    let dir = TestDir::with_small();
     let why = "why small.toml -q --each-cause --count 2 -o out";
-    folder.edgelag(why).run().exits(0);
+    dir.edgelag(why).run().exits(0);
 
-    let manifest = folder.text("out/run.json");
+    let manifest = dir.text("out/run.json");
     assert!(manifest.contains("--count 2 --each-cause"), "{manifest}");
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use edgelag_test_support::pictures::words;
 
 use super::known::{MILLISECOND, SECOND};
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// One key and one replica in IAD. A client in GRU writes once. Clients in FRA and SIN read every
 /// 4 s through caches with a TTL of 11.5 s. Round trips between any two locations take 100 ms, and
@@ -61,8 +61,8 @@ struct Operation {
 }
 
 impl Operation {
-    fn taking(millis: u64, start: u64, version: Option<u64>) -> Operation {
-        let end = start + millis * MILLISECOND;
+    fn with_latency(latency_ms: u64, start: u64, version: Option<u64>) -> Operation {
+        let end = start + latency_ms * MILLISECOND;
         Operation {
             start,
             end,
@@ -72,8 +72,8 @@ impl Operation {
 }
 
 /// The first operation of a client.
-fn operation(folder: &Folder, client: &str) -> Operation {
-    let history = folder
+fn first_operation(dir: &TestDir, client: &str) -> Operation {
+    let history = dir
         .edgelag("history export hand.toml")
         .run()
         .exits(0)
@@ -95,10 +95,10 @@ fn operation(folder: &Folder, client: &str) -> Operation {
 /// before the write arrives there at w + 50 ms, and uses the entry until f + 11.6 s. The fourth
 /// read in SIN begins at r = p + 12 s, after the write and during the fault; the next one at p +
 /// 16 s does not meet the fault. At r the entry in SIN has expired. Returns r.
-fn read_in_sin(folder: &Folder) -> u64 {
-    let first_in_sin = operation(folder, "reader/SIN/0").start;
-    let first_in_fra = operation(folder, "reader/FRA/0").start;
-    let write = operation(folder, "writer/GRU/0").start;
+fn sin_read_start(dir: &TestDir) -> u64 {
+    let first_in_sin = first_operation(dir, "reader/SIN/0").start;
+    let first_in_fra = first_operation(dir, "reader/FRA/0").start;
+    let write = first_operation(dir, "writer/GRU/0").start;
     let read = first_in_sin + 12 * SECOND;
 
     assert!(first_in_sin > SECOND);
@@ -117,16 +117,16 @@ struct Explanation {
 impl Explanation {
     /// Explains the read that begins at this time. It is stale, and served in FRA.
     #[track_caller]
-    fn new(folder: &Folder, read: u64) -> Explanation {
-        let command = format!("why hand.toml --location SIN --at {read}ns");
-        folder.edgelag(&command).run().exits(0);
-        let page = folder.text("results/hand/report.html");
+    fn new(dir: &TestDir, start_ns: u64) -> Explanation {
+        let command = format!("why hand.toml --location SIN --at {start_ns}ns");
+        dir.edgelag(&command).run().exits(0);
+        let page = dir.text("results/hand/report.html");
         assert!(page.contains("Edge cache in Frankfurt"));
 
-        let table = folder.table("results/hand/why.csv");
+        let table = dir.table("results/hand/why.csv");
         let sentences: Vec<String> = table.iter().map(|row| row["sentence"].clone()).collect();
 
-        let output = folder
+        let output = dir
             .edgelag(&format!("{command} --format json"))
             .run()
             .exits(0)
@@ -135,7 +135,7 @@ impl Explanation {
         assert_eq!(json["location"], "SIN");
         assert_eq!(json["served_at"], "FRA");
 
-        let chart = words(&folder.text("results/hand/why-1.svg"));
+        let chart = words(&dir.text("results/hand/why-1.svg"));
         Explanation {
             sentences,
             chart,
@@ -144,15 +144,15 @@ impl Explanation {
     }
 
     #[track_caller]
-    fn says(&self, wanted: &str) {
+    fn assert_text_contains(&self, expected: &str) {
         let sentences = &self.sentences;
-        let is_said = sentences.iter().any(|sentence| sentence.contains(wanted));
-        assert!(is_said, "no `{wanted}` in {sentences:#?}");
+        let has_match = sentences.iter().any(|sentence| sentence.contains(expected));
+        assert!(has_match, "no `{expected}` in {sentences:#?}");
     }
 
     #[track_caller]
-    fn shows(&self, wanted: &str) {
-        assert!(self.chart.contains(wanted), "{}", self.chart);
+    fn assert_chart_contains(&self, expected: &str) {
+        assert!(self.chart.contains(expected), "{}", self.chart);
     }
 }
 
@@ -161,21 +161,21 @@ impl Explanation {
 /// has the write. At r + 4 s the cache in SIN is up again and empty.
 #[test]
 #[ignore = "slow"]
-fn a_redirected_read_is_explained() {
-    let folder = Folder::empty().file("hand.toml", format!("{BASE}{AWAY}"));
-    let read = read_in_sin(&folder);
+fn explains_redirected_read() {
+    let dir = TestDir::empty().file("hand.toml", format!("{BASE}{AWAY}"));
+    let read = sin_read_start(&dir);
     assert_eq!(
-        operation(&folder, "reader/SIN/3"),
-        Operation::taking(100, read, Some(0))
+        first_operation(&dir, "reader/SIN/3"),
+        Operation::with_latency(100, read, Some(0))
     );
 
-    let filled = operation(&folder, "reader/FRA/0").end;
-    let explanation = Explanation::new(&folder, read);
-    explanation.says("0 s: Edge cache in Frankfurt stores the old value");
-    explanation.says("Reader in Singapore fails over to Frankfurt");
-    explanation.says("11.5 s: Edge cache in Frankfurt reaches its TTL");
-    explanation.shows("fails over to Frankfurt");
-    assert_eq!(explanation.json["edge_entry"]["since_ns"], filled);
+    let filled_at = first_operation(&dir, "reader/FRA/0").end;
+    let explanation = Explanation::new(&dir, read);
+    explanation.assert_text_contains("0 s: Edge cache in Frankfurt stores the old value");
+    explanation.assert_text_contains("Reader in Singapore fails over to Frankfurt");
+    explanation.assert_text_contains("11.5 s: Edge cache in Frankfurt reaches its TTL");
+    explanation.assert_chart_contains("fails over to Frankfurt");
+    assert_eq!(explanation.json["edge_entry"]["since_ns"], filled_at);
     assert_eq!(explanation.json["next_fresh_read_ns"], read + 4 * SECOND);
 
     let detour = &explanation.json["detours"][0];
@@ -191,19 +191,19 @@ fn a_redirected_read_is_explained() {
 /// its response would return at r + 2.1 s.
 #[test]
 #[ignore = "slow"]
-fn a_hedged_read_is_explained() {
-    let folder = Folder::empty().file("hand.toml", format!("{BASE}{HEDGED}"));
-    let read = read_in_sin(&folder);
+fn explains_hedged_read() {
+    let dir = TestDir::empty().file("hand.toml", format!("{BASE}{HEDGED}"));
+    let read = sin_read_start(&dir);
     assert_eq!(
-        operation(&folder, "reader/SIN/3"),
-        Operation::taking(300, read, Some(0))
+        first_operation(&dir, "reader/SIN/3"),
+        Operation::with_latency(300, read, Some(0))
     );
-    let explanation = Explanation::new(&folder, read);
+    let explanation = Explanation::new(&dir, read);
     let detour = &explanation.json["detours"][0];
     assert_eq!(detour["sent_ns"], read + 200 * MILLISECOND);
     assert_eq!(detour["came_ns"], read + 250 * MILLISECOND);
-    explanation.says("no hedged reads");
-    explanation.shows("hedges the read to Frankfurt");
+    explanation.assert_text_contains("no hedged reads");
+    explanation.assert_chart_contains("hedges the read to Frankfurt");
     assert_eq!(detour["why"], "hedged");
 }
 
@@ -212,18 +212,18 @@ fn a_hedged_read_is_explained() {
 /// the timeout of 5 s. If clients know that FRA cannot answer, they use GRU, whose cache asks the
 /// replica: 100 ms more.
 #[test]
-fn redirected_reads_are_subject_to_link_faults() {
+fn link_faults_affect_redirected_reads() {
     let slow = "what.link-slow = { from = 'SIN', to = 'FRA', added = '30ms' }";
     let lossy = "what.link-lossy = { from = 'SIN', to = 'FRA', one_way = true, share = 1 }";
     let down = "what.link-down = { from = 'FRA', to = 'SIN', one_way = true }";
-    let unnoticed = format!("{down}\ndetection_time = '5s'");
-    let noticed = format!("{down}\ndetection_time = '1s'");
+    let undetected = format!("{down}\ndetection_time = '5s'");
+    let detected = format!("{down}\ndetection_time = '1s'");
 
-    for (fault, millis, version) in [
+    for (fault, latency_ms, version) in [
         (slow, 160, Some(0)),
         (lossy, 5_000, None),
-        (&unnoticed, 5_000, None),
-        (&noticed, 200, Some(1)),
+        (&undetected, 5_000, None),
+        (&detected, 200, Some(1)),
     ] {
         let text = formatdoc! {r#"
             {BASE}{AWAY}[fault.link]
@@ -231,11 +231,11 @@ fn redirected_reads_are_subject_to_link_faults() {
             start = "10s"
             for = "9s"
         "#};
-        let folder = Folder::empty().file("hand.toml", text);
-        let read = read_in_sin(&folder);
+        let dir = TestDir::empty().file("hand.toml", text);
+        let read = sin_read_start(&dir);
         assert_eq!(
-            operation(&folder, "reader/SIN/3"),
-            Operation::taking(millis, read, version),
+            first_operation(&dir, "reader/SIN/3"),
+            Operation::with_latency(latency_ms, read, version),
             "{fault}"
         );
     }

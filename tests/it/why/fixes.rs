@@ -3,7 +3,7 @@
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// What `why` says about fixes. Methods find a fix by its name, or else by a part of it.
 pub(crate) struct Fixes {
@@ -18,31 +18,31 @@ impl Fixes {
 
     #[track_caller]
     pub(crate) fn with_options(text: &str, options: &str) -> Fixes {
-        Fixes::in_folder(&Folder::empty().file("s.toml", text), options)
+        Fixes::from_dir(&TestDir::empty().file("s.toml", text), options)
     }
 
     #[track_caller]
-    fn in_folder(folder: &Folder, options: &str) -> Fixes {
+    fn from_dir(dir: &TestDir, options: &str) -> Fixes {
         let command = format!("why s.toml --format json {options}");
-        let json = folder.edgelag(command.trim_end()).run().exits(0).json();
+        let json = dir.edgelag(command.trim_end()).run().exits(0).json();
         Fixes { json }
     }
 
     pub(crate) fn names(&self) -> Vec<&str> {
-        let tested = self.json["fixes"].as_array().unwrap().iter();
-        tested.map(|it| it["name"].as_str().unwrap()).collect()
+        let fixes = self.json["fixes"].as_array().unwrap().iter();
+        fixes.map(|fix| fix["name"].as_str().unwrap()).collect()
     }
 
-    pub(crate) fn mentions(&self, words: &str) -> bool {
-        self.names().iter().any(|name| name.contains(words))
+    pub(crate) fn mentions(&self, needle: &str) -> bool {
+        self.names().iter().any(|name| name.contains(needle))
     }
 
     #[track_caller]
     pub(crate) fn get(&self, name: &str) -> &Value {
         let names = self.names();
-        let exact = names.iter().position(|it| *it == name);
-        let found = exact.or_else(|| names.iter().position(|it| it.contains(name)));
-        &self.json["fixes"][found.unwrap_or_else(|| panic!("no `{name}` in {names:?}"))]
+        let exact = names.iter().position(|candidate| *candidate == name);
+        let index = exact.or_else(|| names.iter().position(|candidate| candidate.contains(name)));
+        &self.json["fixes"][index.unwrap_or_else(|| panic!("no `{name}` in {names:?}"))]
     }
 
     #[track_caller]
@@ -71,7 +71,7 @@ impl Fixes {
             _ => self.get(name)["name"].as_str().unwrap(),
         };
         let mut entries = self.json["results"]["metrics"].as_array().unwrap().iter();
-        let entry = entries.find(|it| it["case"] == case && it["metric"] == metric);
+        let entry = entries.find(|entry| entry["case"] == case && entry["metric"] == metric);
         entry.unwrap_or_else(|| panic!("`{case}` has no `{metric}`"))
     }
 
@@ -82,13 +82,13 @@ impl Fixes {
 
     /// A metric with a fix, relative to its value without any.
     #[track_caller]
-    pub(crate) fn remaining(&self, name: &str, metric: &str) -> f64 {
+    pub(crate) fn ratio_to_baseline(&self, name: &str, metric: &str) -> f64 {
         self.value(name, metric) / self.value("no change", metric)
     }
 
     /// Asserts that a value is within twice its half-width, about four standard errors, of another.
     #[track_caller]
-    fn assert_agrees(&self, name: &str, metric: &str, expected: f64) {
+    fn assert_close(&self, name: &str, metric: &str, expected: f64) {
         let estimate = self.entry(name, metric);
         let width = number(&estimate["ci_hi"]) - number(&estimate["ci_lo"]);
         let error = (number(&estimate["value"]) - expected).abs();
@@ -101,8 +101,8 @@ impl Fixes {
     /// Asserts that a fix removes at least half of the stale reads.
     #[track_caller]
     fn assert_helps(&self, name: &str) {
-        let remaining = self.remaining(name, "stale_rate");
-        assert!(remaining < 0.5, "{name}: {remaining}");
+        let ratio = self.ratio_to_baseline(name, "stale_rate");
+        assert!(ratio < 0.5, "{name}: {ratio}");
     }
 
     #[track_caller]
@@ -121,7 +121,7 @@ fn number(value: &Value) -> f64 {
 }
 
 /// One replica, readers and writers in one location.
-struct OneCity<'a> {
+struct SingleLocation<'a> {
     duration: &'a str,
     keys: u32,
     caches: &'a str,
@@ -129,7 +129,7 @@ struct OneCity<'a> {
     writes: &'a str,
 }
 
-const FIVE_HOT_KEYS: OneCity = OneCity {
+const FIVE_HOT_KEYS: SingleLocation = SingleLocation {
     duration: "60s",
     keys: 5,
     caches: "cache.edge.ttl = '5s'",
@@ -137,14 +137,14 @@ const FIVE_HOT_KEYS: OneCity = OneCity {
     writes: "1/s",
 };
 
-fn scenario(city: &OneCity) -> String {
-    let OneCity {
+fn scenario(params: &SingleLocation) -> String {
+    let SingleLocation {
         duration,
         keys,
         caches,
         reads,
         writes,
-    } = city;
+    } = params;
     formatdoc! {"
         duration = '{duration}'
         [namespace.kv]
@@ -168,37 +168,38 @@ fn scenario(city: &OneCity) -> String {
 /// those after the first write are stale: the share is λ(T − (1 − e^(−μT))/μ) / (1 + λT).
 #[test]
 #[ignore = "slow"]
-fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
-    let text = scenario(&OneCity {
+fn ttl_fix_matches_closed_form() {
+    let text = scenario(&SingleLocation {
         duration: "2h",
         keys: 10,
         caches: "cache.edge.ttl = '300s'",
         reads: "5/s",
         writes: "10/h",
     });
-    let stale = |ttl: f64| {
-        let reads = 0.5;
-        let writes = 1.0 / 3_600.0;
-        reads * (ttl - (1.0 - f64::exp(-writes * ttl)) / writes) / (1.0 + reads * ttl)
+    let stale_fraction = |ttl: f64| {
+        let read_rate = 0.5;
+        let write_rate = 1.0 / 3_600.0;
+        read_rate * (ttl - (1.0 - f64::exp(-write_rate * ttl)) / write_rate)
+            / (1.0 + read_rate * ttl)
     };
 
     let fixes = Fixes::with_options(&text, "--trials 80");
     // With one location, write-through is as fresh as a purge, and causes no misses.
     fixes.assert_best("write-through");
-    fixes.assert_agrees("no change", "stale_rate", stale(300.0));
-    fixes.assert_agrees("TTL 30 s", "stale_rate", stale(30.0));
+    fixes.assert_close("no change", "stale_rate", stale_fraction(300.0));
+    fixes.assert_close("TTL 30 s", "stale_rate", stale_fraction(30.0));
 
     // A key is fetched once in 1/λ + T: every 302 s, or every 32 s.
-    let fetches = fixes.remaining("TTL 30 s", "origin_requests");
-    assert!((fetches - 302.0 / 32.0).abs() < 0.2, "{fetches}");
+    let fetch_ratio = fixes.ratio_to_baseline("TTL 30 s", "origin_requests");
+    assert!((fetch_ratio - 302.0 / 32.0).abs() < 0.2, "{fetch_ratio}");
 }
 
 /// The cache refreshes after 5 min and expires after an hour. The settings are valid, and a run
 /// with them has the stale reads that `why` states.
 #[test]
 #[ignore = "slow"]
-fn a_ttl_is_shortened_with_its_refresh() {
-    let text = scenario(&OneCity {
+fn ttl_fix_also_scales_refresh_ahead() {
+    let text = scenario(&SingleLocation {
         duration: "12h",
         keys: 500,
         caches: "cache.edge = { ttl = '1h', refresh_ahead = '55min' }",
@@ -217,19 +218,22 @@ fn a_ttl_is_shortened_with_its_refresh() {
     let results = edgelag::run(&text, &options.seed(99).trials(300)).unwrap();
     let query = results.metric(edgelag::Metric::StaleRate);
     let run = query.op(edgelag::Op::Read).estimate().unwrap();
-    let stated = fixes.value("TTL 360 s", "stale_rate");
-    assert!((stated / run.value - 1.0).abs() < 0.25, "{stated} {run}");
+    let reported_rate = fixes.value("TTL 360 s", "stale_rate");
+    assert!(
+        (reported_rate / run.value - 1.0).abs() < 0.25,
+        "{reported_rate} {run}"
+    );
 }
 
 /// Edges are purged, and fetch the old value again from an upper cache that keeps it for 60 s. The
 /// edge then keeps it until the next write, for 20 min on average.
 #[test]
 #[ignore = "slow"]
-fn a_second_purge_comes_after_the_upper_cache_has_expired() {
+fn second_purge_waits_for_upper_cache_expiry() {
     let caches = indoc! {"
         cache.upper = { ttl = '60s', at = ['IAD'] }
         cache.edge = { ttl = '1h', purge.by = 'key' }"};
-    let fixes = Fixes::new(&scenario(&OneCity {
+    let fixes = Fixes::new(&scenario(&SingleLocation {
         duration: "6h",
         keys: 20,
         caches,
@@ -237,12 +241,12 @@ fn a_second_purge_comes_after_the_upper_cache_has_expired() {
         writes: "60/h",
     }));
 
-    assert!(fixes.remaining("second purge after 61 s", "stale_rate") < 0.15);
+    assert!(fixes.ratio_to_baseline("second purge after 61 s", "stale_rate") < 0.15);
     fixes.assert_helps("purge the upper cache too");
 }
 
 /// A primary with backups that lag by 2 s, and users in all three locations.
-fn backups(more: &str) -> String {
+fn primary_backup(more: &str) -> String {
     formatdoc! {"
         duration = '60s'
         network.rtt.constant = '80ms'
@@ -260,21 +264,21 @@ fn backups(more: &str) -> String {
 }
 
 /// The same, but each write is read back at this location.
-fn backups_with_read_backs(at: &str) -> String {
+fn primary_backup_with_read_back(at: &str) -> String {
     let editors = formatdoc! {"
         [client.editors]
         at = ['IAD', 'FRA', 'SIN']
         arrivals.poisson = '1.8/s'
         steps = [{{ write = 'kv', session = 'user' }}, {{ read = 'kv', at = '{at}', session = 'user', after = '0.1s' }}]"};
-    backups(&editors).replace("write = 0.03", "write = 0")
+    primary_backup(&editors).replace("write = 0.03", "write = 0")
 }
 
 /// Reads at the primary, and writes that wait for all backups, leave no read stale. Reads then take
 /// a round trip, and writes the lag.
 #[test]
 #[ignore = "slow"]
-fn fixes_for_lagging_backups_have_their_trade_offs() {
-    let text = backups_with_read_backs("SIN");
+fn replication_lag_fixes_trade_latency_for_freshness() {
+    let text = primary_backup_with_read_back("SIN");
     let fixes = Fixes::with_options(&text, "--namespace kv --trials 8");
 
     assert!(fixes.value("read at the primary", "stale_rate") == 0.0);
@@ -283,24 +287,24 @@ fn fixes_for_lagging_backups_have_their_trade_offs() {
     assert!(fixes.value("wait for all replicas", "write.p50") >= 2.0);
     fixes.assert_helps("lag bounded to");
 
-    let folder = Folder::empty().file("s.toml", text);
-    let ran = folder.edgelag("why s.toml --namespace kv --trials 8").run();
-    let printed = ran.exits(0).stdout();
-    let (_, table) = printed.split_once("\nFixes\n").unwrap();
+    let dir = TestDir::empty().file("s.toml", text);
+    let output = dir.edgelag("why s.toml --namespace kv --trials 8").run();
+    let stdout = output.exits(0).stdout();
+    let (_, table) = stdout.split_once("\nFixes\n").unwrap();
     assert!(
         table.contains("Read latency") && table.contains("Write"),
         "{table}"
     );
     assert!(
-        printed.lines().all(|line| line.chars().count() <= 100),
-        "{printed}"
+        stdout.lines().all(|line| line.chars().count() <= 100),
+        "{stdout}"
     );
 }
 
 /// An old value stays in a cache for at most the TTL, so the longest one is just below the limit.
 #[test]
-fn a_ttl_is_solved_for_the_threshold_that_fails() {
-    let text = scenario(&OneCity {
+fn solves_ttl_for_failing_threshold() {
+    let text = scenario(&SingleLocation {
         caches: "cache.edge.ttl = '2min'",
         ..FIVE_HOT_KEYS
     });
@@ -325,7 +329,7 @@ fn fixes_for_threshold(preset: &str, duration: &str, threshold: &str) -> Fixes {
 /// only best if no setting passes.
 #[test]
 #[ignore = "slow"]
-fn another_system_is_the_last_resort() {
+fn migration_is_last_resort() {
     for (limit, best) in [("10s", "Durable Objects"), ("45s", "TTL")] {
         let fixes = fixes_for_threshold("workers-kv", "3min", &format!("staleness.p99 < {limit}"));
         fixes.assert_passes("Durable Objects");
@@ -335,7 +339,7 @@ fn another_system_is_the_last_resort() {
 
 /// The user's own TTL must not become a cache in front of the other system.
 #[test]
-fn every_printed_fix_reproduces_its_row() {
+fn suggested_settings_reproduce_reported_stale_rate() {
     for more in [
         "",
         "cache.edge.ttl = '60s'",
@@ -349,12 +353,12 @@ fn every_printed_fix_reproduces_its_row() {
             system = 'workers-kv'
             keys = 10
             {more}"};
-        let folder = Folder::empty().file("s.toml", text);
-        let fixes = Fixes::in_folder(&folder, "");
+        let dir = TestDir::empty().file("s.toml", text);
+        let fixes = Fixes::from_dir(&dir, "");
         assert_eq!(fixes.names(), ["Durable Objects", "TTL 30 s"]);
 
         for name in fixes.names() {
-            let mut command = folder.edgelag("run s.toml --format json");
+            let mut command = dir.edgelag("run s.toml --format json");
             for setting in fixes.settings(name) {
                 command = command.set(&setting);
             }
@@ -377,8 +381,8 @@ fn every_printed_fix_reproduces_its_row() {
 /// can be answered there.
 #[test]
 #[ignore = "slow"]
-fn the_summary_says_if_operations_fail_with_a_fix() {
-    for (down, harmful, harm) in [
+fn summary_warns_when_fix_causes_errors() {
+    for (down, harmful_fix, alert) in [
         ("SIN", "wait for all replicas", "Write errors"),
         ("IAD", "read at the primary", "Read errors"),
     ] {
@@ -389,27 +393,30 @@ fn the_summary_says_if_operations_fail_with_a_fix() {
             start = '20s'
             for = '30s'
             [client.users]"};
-        let folder = Folder::empty().file("s.toml", backups("").replace("[client.users]", &outage));
+        let dir = TestDir::empty().file(
+            "s.toml",
+            primary_backup("").replace("[client.users]", &outage),
+        );
 
-        let fixes = Fixes::in_folder(&folder, "--trials 8");
-        assert_eq!(fixes.get(harmful)["is_best"], false);
+        let fixes = Fixes::from_dir(&dir, "--trials 8");
+        assert_eq!(fixes.get(harmful_fix)["is_best"], false);
 
-        let table = folder.text("results/s/why.csv");
+        let table = dir.text("results/s/why.csv");
         let warning = table
             .lines()
             .find(|line| line.contains("More requests fail"));
         assert!(
-            warning.is_some_and(|line| line.contains(harmful)),
+            warning.is_some_and(|line| line.contains(harmful_fix)),
             "{table}"
         );
-        assert!(folder.text("results/s/report.html").contains(harm));
+        assert!(dir.text("results/s/report.html").contains(alert));
     }
 }
 
 /// No writer is at the location of the cache, so write-through changes nothing.
 #[test]
 #[ignore = "slow"]
-fn a_fix_without_an_effect_comes_last() {
+fn ineffective_fix_ranks_last() {
     let text = scenario(&FIVE_HOT_KEYS).replace(
         "[client.readers]\nat = ['IAD']",
         "[client.readers]\nat = ['FRA']",
@@ -420,7 +427,7 @@ fn a_fix_without_an_effect_comes_last() {
     assert_eq!(fixes.get("write-through")["is_best"], false);
 }
 
-fn fixes_of_preset(name: &str, more: &str) -> Fixes {
+fn fixes_for_preset(name: &str, more: &str) -> Fixes {
     Fixes::new(&formatdoc! {"
         extends = 'cards/{name}.toml'
         duration = '2min'
@@ -432,14 +439,14 @@ fn fixes_of_preset(name: &str, more: &str) -> Fixes {
 /// Customers of Workers KV choose a TTL of at least 30 s. Some services have no settings.
 #[test]
 #[ignore = "slow"]
-fn customers_of_a_service_get_only_what_they_can_set() {
-    let workers = fixes_of_preset("workers-kv", "");
+fn suggests_only_customer_adjustable_settings() {
+    let workers = fixes_for_preset("workers-kv", "");
     assert_eq!(workers.names(), ["Durable Objects", "TTL 30 s"]);
 
-    let at_minimum = fixes_of_preset("workers-kv", "namespace.kv.cache.edge.ttl = '30s'");
+    let at_minimum = fixes_for_preset("workers-kv", "namespace.kv.cache.edge.ttl = '30s'");
     assert_eq!(at_minimum.names(), ["Durable Objects"]);
 
-    let locked = fixes_of_preset("cdn-purge-fastly", "namespace.kv.limits.adjustable = []");
+    let locked = fixes_for_preset("cdn-purge-fastly", "namespace.kv.limits.adjustable = []");
     assert!(locked.names().is_empty() && locked.json["results"].is_null());
 }
 
@@ -447,7 +454,7 @@ fn customers_of_a_service_get_only_what_they_can_set() {
 /// the TTL of the two tiers. Nobody can purge their caches.
 #[test]
 #[ignore = "slow"]
-fn one_ttl_governs_both_tiers_of_a_service() {
+fn ttl_fix_applies_to_both_service_tiers() {
     for preset in ["workers-kv", "dns"] {
         let fixes = fixes_for_threshold(preset, "2min", "staleness.max < 10s");
         let names = fixes.names();
@@ -462,18 +469,18 @@ fn one_ttl_governs_both_tiers_of_a_service() {
         for tier in ["edge", "upper"] {
             let key = format!("namespace.kv.cache.{tier}.ttl=");
             assert!(
-                settings.iter().any(|it| it.starts_with(&key)),
+                settings.iter().any(|setting| setting.starts_with(&key)),
                 "{settings:?}"
             );
         }
-        assert!(fixes.remaining("TTL", "staleness.max") < 0.7);
+        assert!(fixes.ratio_to_baseline("TTL", "staleness.max") < 0.7);
     }
 }
 
 /// Shorter TTLs are tested too, but rank behind the bypass.
 #[test]
 #[ignore = "slow"]
-fn no_read_is_stale_if_it_bypasses_the_caches() {
+fn cache_bypass_eliminates_stale_reads() {
     let fixes = Fixes::new(indoc! {"
         trials = 5
         duration = '20s'
@@ -503,9 +510,9 @@ fn no_read_is_stale_if_it_bypasses_the_caches() {
 /// A token is invalid with quorums. It is named instead of being dropped.
 #[test]
 #[ignore = "slow"]
-fn a_fix_that_conflicts_with_the_scenario_is_named() {
+fn reports_incompatible_fix_as_rejected() {
     let policy = "primary-backup = { primary = 'IAD', lag.constant = '2s' }";
-    let text = backups("sessions.users = 10").replace(policy, "quorum = { r = 1, w = 1 }");
+    let text = primary_backup("sessions.users = 10").replace(policy, "quorum = { r = 1, w = 1 }");
 
     let fixes = Fixes::new(&text);
     assert_eq!(
@@ -518,7 +525,7 @@ fn a_fix_that_conflicts_with_the_scenario_is_named() {
 }
 
 /// Twenty keys, each read 5 times a second, without network delays.
-fn without_delays(more: &str) -> String {
+fn zero_latency_scenario(more: &str) -> String {
     formatdoc! {"
         trials = 1
         warmup = '5s'
@@ -546,46 +553,47 @@ const WRITER: &str = indoc! {"
 "};
 
 /// The reads go to a copy that a stream of changes feeds.
-fn fed(source: &str) -> String {
+fn change_stream_scenario(source: &str) -> String {
     let namespaces = formatdoc! {"
         source = {{ namespace = 'db', {source} }}
         [namespace.db]
         keys.count = 20
         replicas = ['db']
         replication.single = {{}}"};
-    without_delays(&namespaces) + &WRITER.replace("'kv'", "'db'")
+    zero_latency_scenario(&namespaces) + &WRITER.replace("'kv'", "'db'")
 }
 
 #[test]
 #[ignore = "slow"]
-fn each_weakness_of_purges_has_its_fix() {
+fn suggests_fix_for_each_purge_failure_mode() {
     let soft = "cache.edge = { ttl = '1d', stale_while_revalidate = '1d', purge.soft = true }";
-    Fixes::new(&(without_delays(soft) + WRITER)).assert_helps("hard purges");
+    Fixes::new(&(zero_latency_scenario(soft) + WRITER)).assert_helps("hard purges");
 
-    let purged = without_delays("cache.edge = { ttl = '1d', purge = {} }");
-    let slow_answers = purged.replace(
+    let purged = zero_latency_scenario("cache.edge = { ttl = '1d', purge = {} }");
+    let slow_responses = purged.replace(
         "network.rtt.constant = '0s'",
         "network = { rtt.constant = '0s', legs.response.exponential.mean = '200ms' }",
     );
-    Fixes::new(&(slow_answers + WRITER)).assert_helps("purges cancel fetches");
+    Fixes::new(&(slow_responses + WRITER)).assert_helps("purges cancel fetches");
 
-    let batched = without_delays("cache.edge = { ttl = '1d', purge.batch = '6s' }");
+    let batched = zero_latency_scenario("cache.edge = { ttl = '1d', purge.batch = '6s' }");
     Fixes::new(&(batched + WRITER)).assert_helps("send purges every 600 ms");
 }
 
 #[test]
 #[ignore = "slow"]
-fn each_weakness_of_a_stream_of_changes_has_its_fix() {
-    Fixes::new(&fed("batch = '6s'")).assert_helps("send changes every 600 ms");
+fn suggests_fix_for_each_change_stream_failure_mode() {
+    Fixes::new(&change_stream_scenario("batch = '6s'")).assert_helps("send changes every 600 ms");
 
-    let overtaking = fed("lag.exponential.mean = '3s', unordered = true, overwrites = true");
-    let fixes = Fixes::new(&overtaking);
-    assert!(fixes.remaining("compare versions", "stale_rate") < 0.9);
+    let out_of_order =
+        change_stream_scenario("lag.exponential.mean = '3s', unordered = true, overwrites = true");
+    let fixes = Fixes::new(&out_of_order);
+    assert!(fixes.ratio_to_baseline("compare versions", "stale_rate") < 0.9);
 }
 
 /// As in `by_hand`: a replica misses a delete, whose tombstone expires before the repair.
 #[test]
-fn a_lasting_tombstone_keeps_deleted_values_away() {
+fn keeping_tombstones_prevents_resurrection() {
     let text = indoc! {"
         trials = 1
         duration = '400s'
@@ -615,16 +623,16 @@ fn a_lasting_tombstone_keeps_deleted_values_away() {
         199,a,get,x
         201,a,get,x
     "};
-    let folder = Folder::empty().file("s.toml", text).file("t.csv", trace);
+    let dir = TestDir::empty().file("s.toml", text).file("t.csv", trace);
 
-    Fixes::in_folder(&folder, "").assert_helps("keep tombstones");
-    let table = folder.text("results/s/why.csv");
+    Fixes::from_dir(&dir, "").assert_helps("keep tombstones");
+    let table = dir.text("results/s/why.csv");
     assert!(table.contains("goes back to the deleted value"), "{table}");
 }
 
 /// The library returns the same result as the command, on any number of threads, and typed errors.
 #[test]
-fn the_library_tests_fixes_as_the_command_does() {
+fn library_and_cli_suggest_same_fixes() {
     use edgelag::{Error, Options, WhyError, WhyQuery};
 
     let text = scenario(&FIVE_HOT_KEYS);

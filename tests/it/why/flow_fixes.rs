@@ -20,7 +20,7 @@ const OPTIONS: &str = "--require flow_failures<1% --effort 0.05";
 /// a TTL of T = 10 s and `keep` = k, about λμ(T − k)² / (2 + 2λT) of the visits fail: 1% at 7.5 s.
 #[test]
 #[ignore = "slow"]
-fn a_deleted_asset_must_be_kept_for_the_ttl_of_the_page() {
+fn asset_retention_depends_on_page_ttl() {
     let text = site("cache.edge.ttl = '10s'", "", ASSET_FIRST, "read = 'assets'");
     let fixes = Fixes::with_options(&text, OPTIONS);
 
@@ -37,7 +37,7 @@ fn a_deleted_asset_must_be_kept_for_the_ttl_of_the_page() {
 /// leaves no such moment, and a reader that waits for 1.8 s meets one in 1% of the visits.
 #[test]
 #[ignore = "slow"]
-fn the_key_that_another_refers_to_is_written_first() {
+fn suggests_writing_referenced_key_first() {
     let fixes = Fixes::with_options(&site("", "", PAGE_FIRST, AT_LEAST), OPTIONS);
 
     fixes.assert_passes("write assets before pages");
@@ -57,31 +57,34 @@ fn the_key_that_another_refers_to_is_written_first() {
 /// changes removes one of these causes. The settings can be pasted, also those for a variant.
 #[test]
 #[ignore = "slow"]
-fn mixed_pages_need_three_changes_together() {
+fn version_skew_needs_three_combined_fixes() {
     let pages = "cache.edge.ttl = '7s'";
     let assets = "cache.edge.ttl = '9s'";
     let text = site(pages, assets, PAGE_FIRST, "read = 'assets'")
         + "[variant.a]\n[variant.b]\ntraffic = '2x'";
     let fixes = Fixes::with_options(&text, "--trials 16 --require flow_failures<2%");
 
-    for combined in [
+    for combined_fix in [
         "pages + version in the key + keep",
         "between the writes + keep",
     ] {
-        fixes.assert_passes(combined);
+        fixes.assert_passes(combined_fix);
 
-        let scenario = load_with(&text, &fixes.settings(combined));
-        let (observations, history) = record_trial(&scenario.cases[0], 7).unwrap();
-        let flows = observations.flows[1].outcomes().count();
-        assert!(history.failed_flows.len() as u64 * 25 < flows, "{combined}");
+        let scenario = load_with(&text, &fixes.settings(combined_fix));
+        let (trial_result, history) = record_trial(&scenario.cases[0], 7).unwrap();
+        let flow_count = trial_result.flows[1].outcomes().count();
+        assert!(
+            history.failed_flows.len() as u64 * 25 < flow_count,
+            "{combined_fix}"
+        );
     }
-    for alone in ["write assets before pages", "version in the key"] {
-        assert_eq!(fixes.get(alone)["status"], "fail");
+    for single_fix in ["write assets before pages", "version in the key"] {
+        assert_eq!(fixes.get(single_fix)["status"], "fail");
     }
 }
 
 /// A job in FRA reads a row 200 ms after it was written in IAD. The row arrives after 2.04 s.
-fn job(cache: &str) -> String {
+fn job_scenario(cache: &str) -> String {
     formatdoc! {"
         duration = '5min'
         network.rtt.constant = '80ms'
@@ -99,8 +102,8 @@ fn job(cache: &str) -> String {
 
 /// Three retries wait for 7 times their backoff, which must cover 1.84 s.
 #[test]
-fn a_job_waits_or_retries_for_the_lag_or_reads_at_the_primary() {
-    let fixes = Fixes::with_options(&job(""), "--trials 8");
+fn suggests_delay_retries_or_primary_read_for_lag() {
+    let fixes = Fixes::with_options(&job_scenario(""), "--trials 8");
     assert_eq!(fixes.value("no change", "flow_failures"), 1.0);
 
     for fix in ["before the read", "3 retries", "read at the primary"] {
@@ -116,8 +119,8 @@ fn a_job_waits_or_retries_for_the_lag_or_reads_at_the_primary() {
 }
 
 #[test]
-fn a_second_device_gets_no_fix_that_needs_to_know_about_the_write() {
-    let text = job("").replace(", session = 'user'", "");
+fn second_device_gets_no_session_dependent_fixes() {
+    let text = job_scenario("").replace(", session = 'user'", "");
     for text in [text.replace("read = ", "update = "), text] {
         let fixes = Fixes::with_options(&text, "--trials 4");
         assert_eq!(fixes.value("no change", "flow_failures"), 1.0);
@@ -132,20 +135,20 @@ fn a_second_device_gets_no_fix_that_needs_to_know_about_the_write() {
 /// job that waits for the lag leaves no old entry.
 #[test]
 #[ignore = "slow"]
-fn behind_a_cache_a_wait_needs_the_lag_and_retries_the_ttl() {
-    let fixes = Fixes::with_options(&job("cache.edge.ttl = '30s'"), "--trials 8");
+fn delay_covers_lag_but_retries_must_cover_ttl() {
+    let fixes = Fixes::with_options(&job_scenario("cache.edge.ttl = '30s'"), "--trials 8");
 
     let wait = fixes.seconds("before the read");
     assert!((2.04..=2.14).contains(&wait), "{wait}");
-    let all_retries = 7.0 * fixes.seconds("3 retries");
-    assert!((30.0..=31.5).contains(&all_retries), "{all_retries}");
+    let total_backoff = 7.0 * fixes.seconds("3 retries");
+    assert!((30.0..=31.5).contains(&total_backoff), "{total_backoff}");
     assert_eq!(fixes.get("3 retries")["is_best"], false);
 }
 
 /// The only replica is down for 3 s, and a read fails after 1 s. No version is wrong.
 #[test]
 #[ignore = "slow"]
-fn steps_that_fail_get_retries_and_nothing_about_versions() {
+fn suggests_only_retries_for_timeouts() {
     let text = indoc! {"
         duration = '1min'
         [namespace.db]
@@ -165,12 +168,12 @@ fn steps_that_fail_get_retries_and_nothing_about_versions() {
     let fixes = Fixes::with_options(text, "--trials 8");
 
     assert_eq!(fixes.names().len(), 1);
-    assert!(fixes.remaining("3 retries", "flow_failures") < 0.01);
+    assert!(fixes.ratio_to_baseline("3 retries", "flow_failures") < 0.01);
 }
 
 #[test]
-fn an_update_at_the_owner_passes() {
-    let text = job("").replace("read = ", "update = ");
+fn update_at_owner_passes() {
+    let text = job_scenario("").replace("read = ", "update = ");
     Fixes::with_options(&text, "--trials 2 --require flow_failures<1%")
         .assert_passes("update at the owner");
 }

@@ -7,9 +7,9 @@ use snapbox::str;
 
 use edgelag_test_support::scenario_text::SMALL;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
-const ROUND_TRIPS: &str = indoc! {"
+const RTT_CSV: &str = indoc! {"
     from,to,rtt_ms
     FRA,SIN,160
     FRA,IAD,90
@@ -17,77 +17,76 @@ const ROUND_TRIPS: &str = indoc! {"
 "};
 
 /// `SMALL` with round trips from a file.
-fn with_files() -> String {
+fn scenario_with_rtt_file() -> String {
     SMALL.replace(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "rtt.csv""#)
 }
 
 /// `run.json` contains the text of small files, so the originals are not needed.
 #[test]
-fn small_files_are_stored_with_the_results() {
-    let folder = Folder::empty()
-        .file("s.toml", with_files())
-        .file("rtt.csv", ROUND_TRIPS);
-    folder.edgelag("run s.toml -q").run().exits(0);
-    let manifest = folder.json("results/s/run.json");
+fn manifest_embeds_small_inputs() {
+    let dir = TestDir::empty()
+        .file("s.toml", scenario_with_rtt_file())
+        .file("rtt.csv", RTT_CSV);
+    dir.edgelag("run s.toml -q").run().exits(0);
+    let manifest = dir.json("results/s/run.json");
     let inputs = serde_json::json!([
-        { "name": "rtt.csv", "text": ROUND_TRIPS },
+        { "name": "rtt.csv", "text": RTT_CSV },
     ]);
     assert_eq!(manifest["inputs"], inputs);
 
-    let of_scenario = folder
-        .edgelag("why s.toml -o other")
-        .run()
-        .exits(0)
-        .stdout();
-    fs::remove_file(folder.at("rtt.csv")).unwrap();
+    let from_scenario = dir.edgelag("why s.toml -o other").run().exits(0).stdout();
+    fs::remove_file(dir.join("rtt.csv")).unwrap();
 
-    let of_results = folder
+    let from_results = dir
         .edgelag("why results/s")
         .run()
         .exits(0)
-        .says_nothing()
+        .no_stderr()
         .stdout();
-    let (explanation, _files_written) = of_results.rsplit_once("\n\n").unwrap();
-    let (expected, _files_written) = of_scenario.rsplit_once("\n\n").unwrap();
+    let (explanation, _files_written) = from_results.rsplit_once("\n\n").unwrap();
+    let (expected, _files_written) = from_scenario.rsplit_once("\n\n").unwrap();
     assert_eq!(explanation, expected);
 }
 
 /// Each of several compared scenarios has its own files, even if their names are equal.
 #[test]
 #[ignore = "slow"]
-fn compared_scenarios_have_their_own_files() {
-    let folder = Folder::empty();
-    let longer = ROUND_TRIPS.replace("220", "440");
-    for (name, round_trips) in [("a", ROUND_TRIPS), ("b", longer.as_str())] {
-        fs::create_dir(folder.at(name)).unwrap();
-        fs::write(folder.at(&format!("{name}/{name}.toml")), with_files()).unwrap();
-        fs::write(folder.at(&format!("{name}/rtt.csv")), round_trips).unwrap();
+fn compared_scenarios_keep_separate_inputs() {
+    let dir = TestDir::empty();
+    let longer = RTT_CSV.replace("220", "440");
+    for (name, round_trips) in [("a", RTT_CSV), ("b", longer.as_str())] {
+        fs::create_dir(dir.join(name)).unwrap();
+        fs::write(
+            dir.join(&format!("{name}/{name}.toml")),
+            scenario_with_rtt_file(),
+        )
+        .unwrap();
+        fs::write(dir.join(&format!("{name}/rtt.csv")), round_trips).unwrap();
     }
 
-    folder
-        .edgelag("run a/a.toml b/b.toml -q -o out")
+    dir.edgelag("run a/a.toml b/b.toml -q -o out")
         .run()
         .exits(0);
-    let of_scenario = folder
+    let from_scenario = dir
         .edgelag("why b/b.toml -o other --format json")
         .run()
         .exits(0)
         .json();
 
     for name in ["a", "b"] {
-        fs::remove_dir_all(folder.at(name)).unwrap();
+        fs::remove_dir_all(dir.join(name)).unwrap();
     }
-    let of_results = folder
+    let from_results = dir
         .edgelag("why out --case b --format json")
         .run()
         .exits(0)
         .json();
-    assert_eq!(of_results["reads"], of_scenario["reads"]);
+    assert_eq!(from_results["reads"], from_scenario["reads"]);
 }
 
 /// Of larger files, only path and hash are stored. A changed file is rejected.
 #[test]
-fn large_files_are_found_again() {
+fn large_inputs_are_reloaded_and_verified() {
     let mut trace = "time,location,key,op\n".to_owned();
     for row in 0..4_000 {
         let second = f64::from(row) / 200.0;
@@ -103,16 +102,15 @@ fn large_files_are_found_again() {
             r#"trace = { file = "t.csv", start = "0" }"#,
         )
         .replace("mix = { read = 0.9, write = 0.1 }\n", "");
-    let folder = Folder::empty().file("s.toml", text).file("t.csv", &trace);
-    folder.edgelag("run s.toml -q").run().exits(0);
+    let dir = TestDir::empty().file("s.toml", text).file("t.csv", &trace);
+    dir.edgelag("run s.toml -q").run().exits(0);
 
-    let manifest = folder.json("results/s/run.json");
+    let manifest = dir.json("results/s/run.json");
     assert_eq!(manifest["inputs"][0]["file"]["path"], "t.csv");
-    folder.edgelag("why results/s -q").run().exits(0);
+    dir.edgelag("why results/s -q").run().exits(0);
 
-    fs::write(folder.at("t.csv"), trace.replace("k1", "k2")).unwrap();
-    folder
-        .edgelag("why results/s -q")
+    fs::write(dir.join("t.csv"), trace.replace("k1", "k2")).unwrap();
+    dir.edgelag("why results/s -q")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"

@@ -2,7 +2,7 @@
 
 use indoc::indoc;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 /// One key and one replica in IAD, where a client writes every 20 s. A client in SIN reads every
 /// 4 s through a cache with a TTL of 10 s. A round trip between the locations takes 100 ms.
@@ -34,7 +34,7 @@ const WRITER: &str = "writer/IAD/0";
 const READER: &str = "reader/SIN/0";
 
 /// A duration as explanations write it: with three digits, less zeros at the end.
-fn span(nanos: u64) -> String {
+fn format_duration(nanos: u64) -> String {
     let (value, unit) = if nanos < SECOND {
         (nanos as f64 / 1e6, "ms")
     } else {
@@ -53,8 +53,8 @@ fn span(nanos: u64) -> String {
 }
 
 /// The start of a client's first operation.
-fn begin(folder: &Folder, seed: u64, client: &str) -> u64 {
-    let history = folder
+fn first_op_start(dir: &TestDir, seed: u64, client: &str) -> u64 {
+    let history = dir
         .edgelag(&format!("history export hand.toml --seed {seed}"))
         .run()
         .exits(0)
@@ -65,10 +65,10 @@ fn begin(folder: &Folder, seed: u64, client: &str) -> u64 {
 }
 
 /// The first seed with which the write begins in this range of times after the first read.
-fn seed_with_write_between(folder: &Folder, earliest: u64, latest: u64) -> u64 {
+fn seed_with_write_between(dir: &TestDir, earliest: u64, latest: u64) -> u64 {
     for seed in 1..60 {
-        let write = begin(folder, seed, WRITER);
-        let first_read = begin(folder, seed, READER);
+        let write = first_op_start(dir, seed, WRITER);
+        let first_read = first_op_start(dir, seed, READER);
         if first_read + earliest < write && write < first_read + latest {
             return seed;
         }
@@ -78,12 +78,11 @@ fn seed_with_write_between(folder: &Folder, earliest: u64, latest: u64) -> u64 {
 
 /// Runs `why`, and returns `why.csv`.
 #[track_caller]
-fn explain(folder: &Folder, options: &str) -> String {
-    folder
-        .edgelag(&format!("why hand.toml {options}"))
+fn explain(dir: &TestDir, options: &str) -> String {
+    dir.edgelag(&format!("why hand.toml {options}"))
         .run()
         .exits(0);
-    folder.text("results/hand/why.csv")
+    dir.text("results/hand/why.csv")
 }
 
 /// Everything follows from the start times of the writer (w) and the reader (p). The cache is
@@ -93,23 +92,23 @@ fn explain(folder: &Folder, options: &str) -> String {
 /// at p + 4 s and p + 8 s miss, with at most 7.9 s only the latter, and with more it is stale. If
 /// w > p + 4.05 s it is the only stale read.
 #[test]
-fn the_explanation_matches_the_calculation_by_hand() {
-    let folder = Folder::empty().file("hand.toml", BY_HAND);
-    let seed = seed_with_write_between(&folder, 4_050 * MILLISECOND, 8 * SECOND);
-    let write = begin(&folder, seed, WRITER);
-    let first_read = begin(&folder, seed, READER);
+fn explanation_matches_hand_calculation() {
+    let dir = TestDir::empty().file("hand.toml", BY_HAND);
+    let seed = seed_with_write_between(&dir, 4_050 * MILLISECOND, 8 * SECOND);
+    let write = first_op_start(&dir, seed, WRITER);
+    let first_read = first_op_start(&dir, seed, READER);
 
-    let table = explain(&folder, &format!("--seed {seed}"));
-    let rows = folder.table("results/hand/why.csv");
+    let table = explain(&dir, &format!("--seed {seed}"));
+    let rows = dir.table("results/hand/why.csv");
     let sentences: Vec<&str> = rows.iter().map(|row| row["sentence"].as_str()).collect();
 
-    let stored = first_read + 100 * MILLISECOND;
+    let filled_at = first_read + 100 * MILLISECOND;
     let expected = [
         "Reads are stale because an edge cache still has the old value",
         "0 s: Edge cache in Singapore stores the old value",
         &format!(
             "{}: Writer in Washington writes a new value",
-            span(write - stored)
+            format_duration(write - filled_at)
         ),
         "7.9 s: Reader in Singapore gets the old value",
         "10 s: Edge cache in Singapore reaches its TTL",
@@ -131,12 +130,12 @@ fn the_explanation_matches_the_calculation_by_hand() {
     assert_eq!(rows.last().unwrap()["kind"], "fix");
 }
 
-fn seed_with_fra_stale_and_gru_fresh(folder: &Folder) -> u64 {
+fn seed_with_fra_stale_and_gru_fresh(dir: &TestDir) -> u64 {
     for seed in 1..100 {
-        let write = begin(folder, seed, WRITER);
-        let first_read = begin(folder, seed, READER);
-        let near_read = begin(folder, seed, "near/FRA/0");
-        let far_read = begin(folder, seed, "far/GRU/0");
+        let write = first_op_start(dir, seed, WRITER);
+        let first_read = first_op_start(dir, seed, READER);
+        let near_read = first_op_start(dir, seed, "near/FRA/0");
+        let far_read = first_op_start(dir, seed, "far/GRU/0");
 
         let read_is_stale = first_read + 4 * SECOND < write && write < first_read + 8 * SECOND;
         let near_is_stale = write > 5 * SECOND && first_read < near_read + 2 * SECOND;
@@ -154,8 +153,8 @@ fn seed_with_fra_stale_and_gru_fresh(folder: &Folder) -> u64 {
 /// GRU has no entry yet and asks the replica, which has the write.
 #[test]
 #[ignore = "slow"]
-fn the_state_of_other_locations_matches_the_calculation_by_hand() {
-    let more = indoc! {r#"
+fn probes_at_other_locations_match_hand_calculation() {
+    let extra_readers = indoc! {r#"
         [client.near]
         at = "FRA"
         namespace = "kv"
@@ -166,12 +165,12 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
         arrivals.every = "20s"
     "#};
 
-    let folder = Folder::empty().file("hand.toml", format!("{BY_HAND}{more}"));
-    let seed = seed_with_fra_stale_and_gru_fresh(&folder);
-    let at = begin(&folder, seed, READER) + 8 * SECOND;
+    let dir = TestDir::empty().file("hand.toml", format!("{BY_HAND}{extra_readers}"));
+    let seed = seed_with_fra_stale_and_gru_fresh(&dir);
+    let at = first_op_start(&dir, seed, READER) + 8 * SECOND;
 
     let command = format!("why hand.toml --format json --seed {seed} --location SIN --at {at}ns");
-    let json = folder.edgelag(&command).run().exits(0).json();
+    let json = dir.edgelag(&command).run().exits(0).json();
     for (location, behind) in [("FRA", 1), ("GRU", 0)] {
         let mut probes = json["reads"][0]["elsewhere"].as_array().unwrap().iter();
         assert_eq!(
@@ -180,10 +179,10 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
         );
     }
 
-    let page = folder.text("results/hand/run.json");
+    let manifest = dir.text("results/hand/run.json");
     assert!(
-        page.contains(&format!("--location SIN --at {}.", at / SECOND)),
-        "{page}"
+        manifest.contains(&format!("--location SIN --at {}.", at / SECOND)),
+        "{manifest}"
     );
 }
 
@@ -193,12 +192,12 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
 /// one if w lies between p + 8 s and p + 12 s.
 #[test]
 #[ignore = "slow"]
-fn a_local_cache_is_part_of_the_explanation() {
+fn explanation_includes_local_cache() {
     let text = BY_HAND.replace("cache.edge", "cache.local.ttl = \"5s\"\ncache.edge");
-    let folder = Folder::empty().file("hand.toml", text);
-    let seed = seed_with_write_between(&folder, 8 * SECOND, 12 * SECOND);
+    let dir = TestDir::empty().file("hand.toml", text);
+    let seed = seed_with_write_between(&dir, 8 * SECOND, 12 * SECOND);
 
-    let table = explain(&folder, &format!("--seed {seed}"));
+    let table = explain(&dir, &format!("--seed {seed}"));
     for expected in [
         "a local cache still has the old value",
         "0 s: Edge cache in Singapore stores the old value",

@@ -2,22 +2,22 @@
 
 use indoc::indoc;
 
-use crate::edgelag::Folder;
+use crate::edgelag::TestDir;
 
 #[track_caller]
-fn explained(text: &str, args: &str) -> String {
-    let folder = Folder::empty().file("s.toml", text);
-    let said = folder
+fn run_why(text: &str, args: &str) -> String {
+    let dir = TestDir::empty().file("s.toml", text);
+    let output = dir
         .edgelag(&format!("why s.toml {args}"))
         .run()
         .exits(0)
         .stdout();
-    said.split_whitespace().collect::<Vec<_>>().join(" ")
+    output.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// The only replica is down from 10 to 15 s. A read every second waits for a second.
 #[test]
-fn failed_reads_are_explained() {
+fn explains_failed_reads() {
     let text = indoc! {"
         duration = '20s'
         network.rtt.constant = '20ms'
@@ -36,21 +36,21 @@ fn failed_reads_are_explained() {
         arrivals.every = '1s'
     "};
 
-    let said = explained(text, "--at 11.891s");
+    let output = run_why(text, "--at 11.891s");
     for sentence in [
         "The read of key 0 in SIN that began at 11.891 s failed at 12.891 s: the request timed \
          out.",
         "Fault at that time: FRA down from 9.500 s to 14.500 s.",
         "The next successful read of the key in SIN began at 13.891 s.",
     ] {
-        assert!(said.contains(sentence), "{sentence}\n{said}");
+        assert!(output.contains(sentence), "{sentence}\n{output}");
     }
 
     // Without a time, one of the failed reads is explained.
-    let said = explained(text, "");
+    let output = run_why(text, "");
     assert!(
-        said.contains("reads failed. The read of key 0 in SIN"),
-        "{said}"
+        output.contains("reads failed. The read of key 0 in SIN"),
+        "{output}"
     );
 }
 
@@ -58,7 +58,7 @@ fn failed_reads_are_explained() {
 /// place without the last writes.
 #[test]
 #[ignore = "slow"]
-fn writes_lost_by_a_promotion_never_reach_the_replica() {
+fn explains_write_lost_in_failover() {
     let text = indoc! {"
         seed = 3
         duration = '60s'
@@ -81,22 +81,22 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
         mix = { read = 0.97, write = 0.03 }
     "};
 
-    let said = explained(text, "--at 25.948s");
+    let output = run_why(text, "--at 25.948s");
     assert!(
-        said.contains("because a failover loses the write"),
-        "{said}"
+        output.contains("because a failover loses the write"),
+        "{output}"
     );
     assert!(
-        said.contains("Replica in Singapore returns the old value"),
-        "{said}"
+        output.contains("Replica in Singapore returns the old value"),
+        "{output}"
     );
-    assert!(!said.contains("catches up"), "{said}");
+    assert!(!output.contains("catches up"), "{output}");
 }
 
 /// Changes overtake one another, and late ones replace newer values.
 #[test]
 #[ignore = "slow"]
-fn older_changes_replace_newer_ones() {
+fn explains_out_of_order_overwrite() {
     let text = indoc! {"
         seed = 3
         duration = '60s'
@@ -125,13 +125,13 @@ fn older_changes_replace_newer_ones() {
         mix = { read = 1 }
     "};
 
-    let mut replaced = 0;
+    let mut overwrite_count = 0;
     for second in 3..20 {
-        let said = explained(text, &format!("--at {second}s --force"));
-        let has_reason = said.contains("goes back to an older write");
-        let has_cause = said.contains("an older change replaces the new value");
-        assert_eq!(has_reason, has_cause, "{said}");
-        replaced += u32::from(has_reason);
+        let output = run_why(text, &format!("--at {second}s --force"));
+        let has_reason = output.contains("goes back to an older write");
+        let has_cause = output.contains("an older change replaces the new value");
+        assert_eq!(has_reason, has_cause, "{output}");
+        overwrite_count += u32::from(has_reason);
     }
-    assert!(replaced > 0);
+    assert!(overwrite_count > 0);
 }

@@ -1,18 +1,21 @@
 //! Random caches of a namespace.
 
 use super::context::FOREVER;
-use super::part::{Part, all, instead, maybe, one_of, set};
+use super::part::{SettingsStrategy, all, instead, maybe, one_of, set};
 use super::{Context, Feature, site};
 
-pub(super) fn caches(context: &Context) -> Part {
-    let edge = set("edge", all([front_tier(context), site::own_cache(context)]));
+pub(super) fn caches(context: &Context) -> SettingsStrategy {
+    let edge = set(
+        "edge",
+        all([front_tier(context), site::dedicated_cache(context)]),
+    );
     let local = set(
         "local",
         all([front_tier(context), maybe(40, set("capacity.entries", 2))]),
     );
     let upper = all([
         tier(context),
-        site::own_cache(context),
+        site::dedicated_cache(context),
         set("at", context.some_cities()),
         maybe(30, set("refresh_with_edge", true)),
     ]);
@@ -25,7 +28,7 @@ pub(super) fn caches(context: &Context) -> Part {
 }
 
 /// Local caches or edge caches.
-fn front_tier(context: &Context) -> Part {
+fn front_tier(context: &Context) -> SettingsStrategy {
     all([
         tier(context),
         maybe(50, set("write_through", one_of([1.0, 0.5]))),
@@ -33,7 +36,7 @@ fn front_tier(context: &Context) -> Part {
     ])
 }
 
-fn tier(context: &Context) -> Part {
+fn tier(context: &Context) -> SettingsStrategy {
     let negative_ttl = one_of([context.short(), context.long()]);
     let revalidation = context.ticks(&[2, 10, 20, 25, 50]);
     let stale_if_error = context.ticks(&[40, 100, 150, 250]);
@@ -54,7 +57,7 @@ fn tier(context: &Context) -> Part {
 }
 
 /// A refresh must not begin earlier than a TTL before the expiry.
-fn ttl_and_refresh(context: &Context) -> Part {
+fn ttl_and_refresh(context: &Context) -> SettingsStrategy {
     let usual = all([
         set("ttl", context.lifetime()),
         maybe(25, set("refresh_ahead", context.ticks(&[2, 3, 4]))),
@@ -68,7 +71,7 @@ fn ttl_and_refresh(context: &Context) -> Part {
     instead(6, set("ttl", "never"), finite)
 }
 
-fn purge(context: &Context) -> Part {
+fn purge(context: &Context) -> SettingsStrategy {
     let by = one_of(["key".into(), set("tags", one_of([1, 2, 3]))]);
     all([
         set("delay", instead(15, context.long(), context.delay())),

@@ -5,22 +5,31 @@ use proptest::option;
 use proptest::sample::select;
 use proptest::strategy::{BoxedStrategy, Just, Strategy};
 
-use super::part::{Part, all, array, fields, flag, instead, maybe, one_of, set, values};
+use super::part::{
+    SettingsStrategy, all, array, fields, flag, instead, maybe, one_of, set, values,
+};
 use super::{Clock, Context, Feature, Scenarios, namespace, policy};
 
 pub(super) const TRACE_FILE: &str = "trace.csv";
 
 /// The clients of a namespace. The first population of `kv` is called `users`.
-pub(super) fn clients(namespace: &str, scenarios: &Scenarios, context: &Context) -> Part {
-    let population = all([set("namespace", namespace), population(scenarios, context)]);
+pub(super) fn clients(
+    namespace: &str,
+    scenarios: &Scenarios,
+    context: &Context,
+) -> SettingsStrategy {
+    let client_group = all([
+        set("namespace", namespace),
+        client_group(scenarios, context),
+    ]);
     let first = if namespace == "kv" {
         "users"
     } else {
         namespace
     };
-    let more = all([
-        set(&format!("{namespace}-second"), population.clone()),
-        maybe(50, set(&format!("{namespace}-third"), population.clone())),
+    let extra_groups = all([
+        set(&format!("{namespace}-second"), client_group.clone()),
+        maybe(50, set(&format!("{namespace}-third"), client_group.clone())),
     ]);
     let steps = array([all([set("read", namespace), set("keys", 2)])]);
     let bulk = set(
@@ -40,30 +49,38 @@ pub(super) fn clients(namespace: &str, scenarios: &Scenarios, context: &Context)
     set(
         "client",
         all([
-            set(first, population),
-            context.feature(Feature::MoreClients, more),
+            set(first, client_group),
+            context.feature(Feature::MoreClients, extra_groups),
             context.feature(Feature::MultiKeyReads, bulk),
             context.feature(Feature::ReadBacks, editors),
         ]),
     )
 }
 
-fn population(scenarios: &Scenarios, context: &Context) -> Part {
+fn client_group(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     let mut traffic = all([arrivals(scenarios, context), operations(scenarios, context)]);
     if context.allows(Feature::Rarities) {
         traffic = instead(12, total_rates(context), traffic);
     }
-    let invented = all([traffic, context.rarity(15, own_keys(context))]);
+    let synthetic_traffic = all([traffic, context.rarity(15, popularity_override(context))]);
 
     all([
         set("at", locations(context)),
-        instead(context.percent(Feature::Traces), trace(context), invented),
+        instead(
+            context.percent(Feature::Traces),
+            trace(context),
+            synthetic_traffic,
+        ),
     ])
     .overridden_by(behavior(context))
 }
 
 /// Clients who take these steps.
-pub(super) fn with_steps(steps: Part, scenarios: &Scenarios, context: &Context) -> Part {
+pub(super) fn with_steps(
+    steps: SettingsStrategy,
+    scenarios: &Scenarios,
+    context: &Context,
+) -> SettingsStrategy {
     all([
         set("at", locations(context)),
         arrivals(scenarios, context).without("flash"),
@@ -72,12 +89,12 @@ pub(super) fn with_steps(steps: Part, scenarios: &Scenarios, context: &Context) 
             Feature::PrimaryAfterWrite,
             maybe(30, set("primary_after_write", context.medium())),
         ),
-        context.rarity(15, own_keys(context)),
+        context.rarity(15, popularity_override(context)),
     ])
     .overridden_by(behavior(context))
 }
 
-fn locations(context: &Context) -> Part {
+fn locations(context: &Context) -> SettingsStrategy {
     match context.clock {
         Clock::Seconds => "edges".into(),
         Clock::Coarse => instead(33, context.some_cities(), "edges".into()),
@@ -85,7 +102,7 @@ fn locations(context: &Context) -> Part {
 }
 
 /// How clients send their operations, whichever these are.
-fn behavior(context: &Context) -> Part {
+fn behavior(context: &Context) -> SettingsStrategy {
     let access = match context.clock {
         Clock::Seconds => fields("exponential.mean = '10ms'"),
         Clock::Coarse => instead(30, context.long(), context.delay()),
@@ -103,7 +120,7 @@ fn behavior(context: &Context) -> Part {
     ])
 }
 
-fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
+fn arrivals(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     if context.clock == Clock::Seconds {
         let rate = scenarios.rates.clone().prop_map(|rate| format!("{rate}/s"));
         return all([set("arrivals.poisson", values(rate)), per_location()]);
@@ -142,11 +159,11 @@ fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
 }
 
 /// It is optional, because the loader rejects it together with weights.
-fn per_location() -> Part {
+fn per_location() -> SettingsStrategy {
     maybe(100, set("per_location", true))
 }
 
-fn total_rates(context: &Context) -> Part {
+fn total_rates(context: &Context) -> SettingsStrategy {
     let rare = context.rate(&[50, 100]);
     all([
         set("reads", context.rate(&[200, 500, 1_000])),
@@ -164,7 +181,7 @@ fn total_rates(context: &Context) -> Part {
 }
 
 /// A peak of the traffic of all clients, which the duration may cut.
-pub(super) fn peak(context: &Context) -> Part {
+pub(super) fn peak(context: &Context) -> SettingsStrategy {
     all([
         set("start", context.ticks(&[0, 10, 20, 60, 90])),
         set("for", context.ticks(&[10, 40, 100])),
@@ -173,7 +190,7 @@ pub(super) fn peak(context: &Context) -> Part {
     ])
 }
 
-fn poisson(context: &Context) -> Part {
+fn poisson(context: &Context) -> SettingsStrategy {
     let rate = context.rate(&[50, 100, 200, 500]);
     let day = one_of([
         fields("sine = { peak = '11h', night = 0.2 }"),
@@ -193,7 +210,7 @@ fn poisson(context: &Context) -> Part {
 }
 
 /// Some dozens of further reads of one key.
-fn flash_crowd(context: &Context) -> Part {
+fn flash_crowd(context: &Context) -> SettingsStrategy {
     all([
         set("key", 0),
         set("start", context.ticks(&[0, 10, 20, 60])),
@@ -203,7 +220,7 @@ fn flash_crowd(context: &Context) -> Part {
     ])
 }
 
-fn operations(scenarios: &Scenarios, context: &Context) -> Part {
+fn operations(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     let usual = set("mix", one_of(scenarios.mixes.iter().map(|mix| fields(mix))));
     let updates = all([
         fields("mix = { read = 0.5, update = 0.3, write = 0.2 }"),
@@ -218,7 +235,7 @@ fn operations(scenarios: &Scenarios, context: &Context) -> Part {
 }
 
 /// A popularity of keys that differs from that of the namespace.
-fn own_keys(context: &Context) -> Part {
+fn popularity_override(context: &Context) -> SettingsStrategy {
     let keys = all([
         set("popularity", namespace::popularity(context)),
         one_of([set("shuffled", true), set("at_home", 0.7)]),
@@ -226,8 +243,8 @@ fn own_keys(context: &Context) -> Part {
     one_of([set("keys", keys.clone()), set("write_keys", keys)])
 }
 
-fn sessions(context: &Context) -> Part {
-    let moves = all([
+fn sessions(context: &Context) -> SettingsStrategy {
+    let routing = all([
         set("route_change", one_of([0.3, 0.3, 0.3, 0.01, 1.0])),
         maybe(50, set("sticky", flag())),
     ]);
@@ -235,7 +252,7 @@ fn sessions(context: &Context) -> Part {
     all([
         set("sessions.users", one_of([1, 2, 3, 5, 20])),
         per_location(),
-        maybe(75, set("sessions", moves)),
+        maybe(75, set("sessions", routing)),
         context.feature(
             Feature::PrimaryAfterWrite,
             set("primary_after_write", context.medium()),
@@ -244,7 +261,7 @@ fn sessions(context: &Context) -> Part {
 }
 
 /// The session token of a namespace.
-pub(super) fn token(context: &Context) -> Part {
+pub(super) fn token(context: &Context) -> SettingsStrategy {
     all([
         set("when_behind", one_of(["wait", "other-replica", "primary"])),
         maybe(50, set("timeout", context.medium())),
@@ -253,7 +270,7 @@ pub(super) fn token(context: &Context) -> Part {
 }
 
 /// How clients repeat a request, or a compare-and-set.
-pub(super) fn retries(context: &Context) -> Part {
+pub(super) fn retries(context: &Context) -> SettingsStrategy {
     let growth = one_of(["constant", "linear", "exponential"]);
     all([
         set("retries", one_of([1, 2, 3, 4])),
@@ -265,7 +282,7 @@ pub(super) fn retries(context: &Context) -> Part {
     ])
 }
 
-fn trace(context: &Context) -> Part {
+fn trace(context: &Context) -> SettingsStrategy {
     let settings = all([
         set("file", TRACE_FILE),
         set("unit", context.unit()),
@@ -317,12 +334,12 @@ pub(super) fn trace_file(context: &Context) -> BoxedStrategy<String> {
         .prop_map(|(keys, operations, optional, rows)| {
             let mut columns = vec![keys, operations];
             columns.extend(optional.into_iter().flatten());
-            write_trace(&columns, &rows)
+            render_trace(&columns, &rows)
         })
         .boxed()
 }
 
-fn write_trace(columns: &[Column], rows: &[(u32, usize)]) -> String {
+fn render_trace(columns: &[Column], rows: &[(u32, usize)]) -> String {
     let mut text = "time".to_owned();
     for column in columns {
         text += &format!(",{}", column.name);

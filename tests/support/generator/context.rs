@@ -10,7 +10,7 @@ use proptest::bool::weighted;
 use proptest::sample::select;
 use proptest::strategy::{Just, Strategy};
 
-use super::part::{Part, all, array, fields, maybe, nothing, one_of, set, values};
+use super::part::{SettingsStrategy, all, array, fields, maybe, nothing, one_of, set, values};
 use super::{Clock, Feature, Scenarios};
 
 pub(super) const CITIES: [&str; 9] = [
@@ -25,7 +25,7 @@ pub(super) const FOREVER: u64 = 1_000;
 const FAULTS: &[Feature] = &[Feature::Outages, Feature::Faults, Feature::StaleIfError];
 
 /// With these features, the direct execution can rarely split a trial.
-const OBSTACLES: &[Feature] = &[
+const PARTITION_BLOCKERS: &[Feature] = &[
     Feature::HedgedQuorums,
     Feature::Bounds,
     Feature::Merging,
@@ -34,7 +34,7 @@ const OBSTACLES: &[Feature] = &[
 ];
 
 /// With these features, reads and writes depend on each other.
-const COUPLING: &[Feature] = &[
+const READ_WRITE_COUPLING: &[Feature] = &[
     Feature::ReadRepair,
     Feature::SloppyQuorums,
     Feature::Clocks,
@@ -46,9 +46,9 @@ const COUPLING: &[Feature] = &[
 ];
 
 /// With these features, keys depend on each other.
-const JOINING: &[Feature] = &[Feature::LocalCaches, Feature::Traces, Feature::Capacity];
+const KEY_COUPLING: &[Feature] = &[Feature::LocalCaches, Feature::Traces, Feature::Capacity];
 
-const COUPLING_AND_JOINING: &[Feature] = &[
+const READ_WRITE_AND_KEY_COUPLING: &[Feature] = &[
     Feature::ChangeStreams,
     Feature::MultiKeyReads,
     Feature::ClosedLoops,
@@ -112,8 +112,8 @@ impl Context {
 
 /// The same cities in three random orders. Among few cities, replicas, edges and faults often
 /// share a location.
-fn locations(most_replicas: usize) -> impl Strategy<Value = [Vec<&'static str>; 3]> {
-    let counts = select(vec![most_replicas.max(5), CITIES.len()]);
+fn locations(max_replicas: usize) -> impl Strategy<Value = [Vec<&'static str>; 3]> {
+    let counts = select(vec![max_replicas.max(5), CITIES.len()]);
     let shuffled = Just(CITIES.to_vec()).prop_shuffle();
     (shuffled, counts).prop_ind_flat_map(|(cities, count)| {
         proptest::array::uniform3(Just(cities[..count].to_vec()).prop_shuffle())
@@ -126,22 +126,27 @@ fn features(scenarios: &Scenarios) -> impl Strategy<Value = BTreeMap<Feature, u3
     let omits_groups = scenarios.omits_groups;
     let groups = (weighted(0.75), weighted(0.67), weighted(0.5), weighted(0.5));
 
-    groups.prop_map(move |(is_coupled, is_joined, has_faults, has_obstacles)| {
-        let mut features = allowed.clone();
-        for (group, is_present) in [
-            (COUPLING, is_coupled),
-            (JOINING, is_joined),
-            (COUPLING_AND_JOINING, is_coupled && is_joined),
-            (FAULTS, is_coupled && has_faults),
-            (OBSTACLES, is_coupled && is_joined && has_obstacles),
-        ] {
-            if omits_groups && !is_present {
-                features.retain(|feature, _| !group.contains(feature));
+    groups.prop_map(
+        move |(couples_ops, couples_keys, has_faults, has_blockers)| {
+            let mut features = allowed.clone();
+            for (group, is_present) in [
+                (READ_WRITE_COUPLING, couples_ops),
+                (KEY_COUPLING, couples_keys),
+                (READ_WRITE_AND_KEY_COUPLING, couples_ops && couples_keys),
+                (FAULTS, couples_ops && has_faults),
+                (
+                    PARTITION_BLOCKERS,
+                    couples_ops && couples_keys && has_blockers,
+                ),
+            ] {
+                if omits_groups && !is_present {
+                    features.retain(|feature, _| !group.contains(feature));
+                }
             }
-        }
 
-        features
-    })
+            features
+        },
+    )
 }
 
 /// Features.
@@ -155,37 +160,37 @@ impl Context {
     }
 
     /// The settings of a feature, as often as the property wants it.
-    pub(super) fn feature(&self, feature: Feature, part: Part) -> Part {
+    pub(super) fn feature(&self, feature: Feature, settings: SettingsStrategy) -> SettingsStrategy {
         match self.percent(feature) {
             0 => nothing(),
-            100 => part,
-            percent => maybe(percent, part),
+            100 => settings,
+            percent => maybe(percent, settings),
         }
     }
 
     /// Optional settings that belong to [`Feature::Rarities`].
-    pub(super) fn rarity(&self, percent: u32, part: Part) -> Part {
-        self.feature(Feature::Rarities, maybe(percent, part))
+    pub(super) fn rarity(&self, percent: u32, settings: SettingsStrategy) -> SettingsStrategy {
+        self.feature(Feature::Rarities, maybe(percent, settings))
     }
 }
 
 /// Locations.
 impl Context {
-    pub(super) fn city(&self) -> Part {
+    pub(super) fn city(&self) -> SettingsStrategy {
         values(select(self.cities.clone()))
     }
 
     /// A list of one to three cities.
-    pub(super) fn some_cities(&self) -> Part {
+    pub(super) fn some_cities(&self) -> SettingsStrategy {
         values(proptest::sample::subsequence(self.cities.clone(), 1..=3))
     }
 
-    pub fn replica(&self) -> Part {
+    pub fn replica(&self) -> SettingsStrategy {
         values(select(self.replicas.clone()))
     }
 
     /// A list of one to four edges; of three on average.
-    pub(super) fn first_edges(&self) -> Part {
+    pub(super) fn first_edges(&self) -> SettingsStrategy {
         let edges = self.edges.clone();
         values(select(&[1, 2, 3, 3, 3, 4, 4, 4]).prop_map(move |count| edges[..count].to_vec()))
     }
@@ -205,39 +210,39 @@ impl Context {
 
     /// A time as scenarios write it.
     pub(super) fn time(&self, ticks: u64) -> String {
-        write_time(ticks * self.tick_nanos)
+        format_time(ticks * self.tick_nanos)
     }
 
     /// One of these times.
-    pub(super) fn ticks(&self, alternatives: &'static [u64]) -> Part {
+    pub(super) fn ticks(&self, alternatives: &'static [u64]) -> SettingsStrategy {
         let tick_nanos = self.tick_nanos;
-        values(select(alternatives).prop_map(move |ticks| write_time(ticks * tick_nanos)))
+        values(select(alternatives).prop_map(move |ticks| format_time(ticks * tick_nanos)))
     }
 
     /// Any time in this range.
-    pub(super) fn ticks_in(&self, range: RangeInclusive<u64>) -> Part {
+    pub(super) fn ticks_in(&self, range: RangeInclusive<u64>) -> SettingsStrategy {
         let tick_nanos = self.tick_nanos;
-        values(range.prop_map(move |ticks| write_time(ticks * tick_nanos)))
+        values(range.prop_map(move |ticks| format_time(ticks * tick_nanos)))
     }
 
-    pub(super) fn short(&self) -> Part {
+    pub(super) fn short(&self) -> SettingsStrategy {
         self.ticks(&[0, 1, 2, 3, 5, 10])
     }
 
-    pub(super) fn medium(&self) -> Part {
+    pub(super) fn medium(&self) -> SettingsStrategy {
         self.ticks(&[4, 7, 10, 15, 20, 30])
     }
 
-    pub(super) fn long(&self) -> Part {
+    pub(super) fn long(&self) -> SettingsStrategy {
         self.ticks(&[40, 50, 60, 100, 200])
     }
 
-    pub(super) fn medium_or_long(&self) -> Part {
+    pub(super) fn medium_or_long(&self) -> SettingsStrategy {
         one_of([self.medium(), self.long()])
     }
 
     /// One of these rates, in events per 1,000 ticks.
-    pub(super) fn rate(&self, alternatives: &'static [u64]) -> Part {
+    pub(super) fn rate(&self, alternatives: &'static [u64]) -> SettingsStrategy {
         let tick_nanos = self.tick_nanos as f64;
         values(select(alternatives).prop_map(move |rate| {
             let per_second = rate as f64 * 1e6 / tick_nanos;
@@ -246,7 +251,7 @@ impl Context {
     }
 
     /// The distribution of a short or medium time.
-    pub(super) fn delay(&self) -> Part {
+    pub(super) fn delay(&self) -> SettingsStrategy {
         if !self.has_random_delays {
             return one_of([self.short(), self.medium()]);
         }
@@ -263,7 +268,7 @@ impl Context {
         ])
     }
 
-    fn unusual_delay(&self) -> Part {
+    fn unusual_delay(&self) -> SettingsStrategy {
         let mixture = array([
             all([set("weight", 3), set("of", self.short())]),
             all([set("weight", 1), set("of", self.long())]),
@@ -291,7 +296,7 @@ impl Context {
     }
 
     /// The distribution of a medium or long time.
-    pub(super) fn lifetime(&self) -> Part {
+    pub(super) fn lifetime(&self) -> SettingsStrategy {
         if !self.has_random_delays {
             return self.medium_or_long();
         }
@@ -303,11 +308,11 @@ impl Context {
     }
 }
 
-pub(super) fn uniform_up_to(max: Part) -> Part {
+pub(super) fn uniform_up_to(max: SettingsStrategy) -> SettingsStrategy {
     set("uniform", all([fields("min = '0s'"), set("max", max)]))
 }
 
-fn write_time(nanos: u64) -> String {
+fn format_time(nanos: u64) -> String {
     if nanos.is_multiple_of(MILLISECOND) {
         format!("{}ms", nanos / MILLISECOND)
     } else {

@@ -4,28 +4,30 @@ use proptest::collection::vec;
 use proptest::sample::select;
 
 use super::context::FOREVER;
-use super::part::{Part, all, computed, fields, flag, instead, maybe, nothing, one_of, set};
+use super::part::{
+    SettingsStrategy, all, computed, fields, flag, instead, maybe, nothing, one_of, set,
+};
 use super::{Context, Feature};
 
 const DETECTION_TIMES: &[u64] = &[0, 2, 10, 50, FOREVER];
 
 /// Replicas of a namespace that are down, and how it deals with that.
-pub(super) fn outages(namespace: &str, context: &Context) -> Part {
+pub(super) fn outages(namespace: &str, context: &Context) -> SettingsStrategy {
     let down = all([
         set("namespaces", vec![namespace]),
         one_of([set("at", context.replica()), nothing()]),
         disk(context),
     ]);
-    let together = all([
+    let single_outage = all([
         set("what.replica-down", down),
         set("start", context.long()),
         set("for", context.long()),
         set("detection_time", context.short()),
     ]);
-    let together = set(&format!("fault.{namespace}-outage"), together);
+    let single_outage = set(&format!("fault.{namespace}-outage"), single_outage);
 
     let catch_up = all([set("rate", context.rate(&[200])), set("serves", flag())]);
-    let percent_together = if context.allows(Feature::Rarities) {
+    let single_outage_percent = if context.allows(Feature::Rarities) {
         70
     } else {
         10
@@ -37,8 +39,8 @@ pub(super) fn outages(namespace: &str, context: &Context) -> Part {
     ]);
     all([
         instead(
-            percent_together,
-            together,
+            single_outage_percent,
+            single_outage,
             separate_outages(namespace, context),
         ),
         set(&format!("namespace.{namespace}"), settings),
@@ -46,7 +48,7 @@ pub(super) fn outages(namespace: &str, context: &Context) -> Part {
 }
 
 /// One or two outages for each of up to four replicas. Those of one replica do not overlap.
-fn separate_outages(namespace: &str, context: &Context) -> Part {
+fn separate_outages(namespace: &str, context: &Context) -> SettingsStrategy {
     let ticks_down = select(&[5, 45, 125, 200]);
     let ticks_up_again = select(&[0, 2, 35]);
     let periods = vec((ticks_down, ticks_up_again, select(DETECTION_TIMES)), 1..=2);
@@ -74,13 +76,13 @@ fn separate_outages(namespace: &str, context: &Context) -> Part {
     })
 }
 
-fn disk(context: &Context) -> Part {
+fn disk(context: &Context) -> SettingsStrategy {
     let disk = one_of(["kept", "lost", "lost"]);
     context.feature(Feature::LostDisks, set("disk", disk))
 }
 
 /// One to four tables of faults.
-pub(super) fn faults(context: &Context) -> Part {
+pub(super) fn faults(context: &Context) -> SettingsStrategy {
     let fault = fault(context);
     all([
         set("fault.first", fault.clone()),
@@ -90,7 +92,7 @@ pub(super) fn faults(context: &Context) -> Part {
     ])
 }
 
-fn fault(context: &Context) -> Part {
+fn fault(context: &Context) -> SettingsStrategy {
     let start = one_of([context.ticks(&[0, 20, 90, 150]), context.ticks_in(25..=250)]);
     let once = all([
         set("start", start),
@@ -108,18 +110,18 @@ fn fault(context: &Context) -> Part {
     }
 
     all([
-        set("what", harm(context)),
+        set("what", fault_kind(context)),
         timing,
         maybe(65, set("detection_time", context.ticks(DETECTION_TIMES))),
     ])
 }
 
-fn harm(context: &Context) -> Part {
+fn fault_kind(context: &Context) -> SettingsStrategy {
     let location = instead(30, context.city(), context.replica());
     let link = link(context);
     let added = set("added", context.medium());
     let factor = set("factor", one_of([2, 3, 4]));
-    let slower = one_of([added.clone(), factor.clone(), all([added, factor])]);
+    let slowdown = one_of([added.clone(), factor.clone(), all([added, factor])]);
     let site_down = all([
         set("at", instead(25, context.some_cities(), location.clone())),
         maybe(
@@ -142,33 +144,36 @@ fn harm(context: &Context) -> Part {
         set("partition.at", location),
         set("link-down", link.clone()),
         set("link-down", link.clone()),
-        set("link-slow", all([link.clone(), slower.clone()])),
+        set("link-slow", all([link.clone(), slowdown.clone()])),
         set("link-lossy", all([link, set("share", 0.3)])),
         set("site-down", site_down.clone()),
-        set("site-slow", all([set("at", context.some_cities()), slower])),
+        set(
+            "site-slow",
+            all([set("at", context.some_cities()), slowdown]),
+        ),
     ];
 
     if context.allows(Feature::Rarities) {
         kinds.push(set("site-down", site_down));
-        kinds.extend(rare_harms(context));
+        kinds.extend(rare_fault_kinds(context));
     }
     one_of(kinds)
 }
 
 /// The ends of the links that a fault affects.
-fn link(context: &Context) -> Part {
+fn link(context: &Context) -> SettingsStrategy {
     let edges = &context.edges;
     let some_edges = one_of([&edges[..1], &edges[1..3], &edges[..3]].map(<[_]>::to_vec));
-    let ends = one_of([
+    let endpoints = one_of([
         set("from", context.replica()),
         set("to", context.replica()),
         set("from", some_edges),
         all([set("from", context.replica()), set("to", context.city())]),
     ]);
-    all([ends, maybe(50, set("one_way", true))])
+    all([endpoints, maybe(50, set("one_way", true))])
 }
 
-fn rare_harms(context: &Context) -> [Part; 2] {
+fn rare_fault_kinds(context: &Context) -> [SettingsStrategy; 2] {
     let clock_error = one_of([
         set("ahead", context.long()),
         set("behind", context.long()),
@@ -181,7 +186,7 @@ fn rare_harms(context: &Context) -> [Part; 2] {
 }
 
 /// When a long fault begins, and how long it lasts.
-fn long_period(context: &Context) -> Part {
+fn long_period(context: &Context) -> SettingsStrategy {
     all([
         set("start", context.ticks_in(25..=300)),
         set("for", context.ticks(&[75, 200])),
@@ -189,7 +194,7 @@ fn long_period(context: &Context) -> Part {
 }
 
 /// The site of a replica goes down.
-pub fn site_failure(context: &Context) -> Part {
+pub fn site_failure(context: &Context) -> SettingsStrategy {
     let fault = all([
         set("what.site-down.at", context.replica()),
         maybe(50, set("what.site-down.clients", "next-nearest")),
@@ -201,7 +206,7 @@ pub fn site_failure(context: &Context) -> Part {
 
 /// The sites of three edges are down for a while, and their clients use other locations. Links of
 /// these edges may be slow, lossy or down.
-pub fn detours(context: &Context) -> Part {
+pub fn detours(context: &Context) -> SettingsStrategy {
     let edges = &context.edges[..3];
     let mut settings = vec![set("locations.edges", edges.to_vec())];
 
@@ -220,7 +225,7 @@ pub fn detours(context: &Context) -> Part {
         set("from", one_of(edges.to_vec())),
         maybe(50, set("one_way", true)),
     ]);
-    let harm = one_of([
+    let kind = one_of([
         set("link-down", link.clone()),
         set("link-down", link.clone()),
         set("link-lossy", all([link.clone(), set("share", 0.5)])),
@@ -230,7 +235,7 @@ pub fn detours(context: &Context) -> Part {
         ),
     ]);
 
-    let link_fault = all([set("what", harm), long_period(context)]);
+    let link_fault = all([set("what", kind), long_period(context)]);
     for (name, percent) in [("first", 100), ("second", 65), ("third", 35)] {
         settings.push(maybe(
             percent,

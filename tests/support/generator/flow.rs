@@ -1,6 +1,6 @@
 //! Random flows: `changes` write two keys, and `visitors` read them.
 
-use super::part::{Part, all, array, fields, flag, maybe, nothing, one_of, set};
+use super::part::{SettingsStrategy, all, array, fields, flag, maybe, nothing, one_of, set};
 use super::settings::Settings;
 use super::{Context, Scenarios, client};
 
@@ -28,16 +28,16 @@ impl Key {
         }
     }
 
-    fn write(self) -> Part {
+    fn write(self) -> SettingsStrategy {
         let operations = ["write", "write", "write", "update", "delete"];
         self.step(one_of(operations.map(|op| set(op, self.written_to))))
     }
 
-    fn read(self) -> Part {
+    fn read(self) -> SettingsStrategy {
         self.step(set("read", self.read_from))
     }
 
-    fn step(self, operation: Part) -> Part {
+    fn step(self, operation: SettingsStrategy) -> SettingsStrategy {
         let name = self.name.map_or_else(nothing, |name| set("key", name));
         all([
             operation,
@@ -50,7 +50,7 @@ impl Key {
 
 /// Both clients. They are dropped if the scenario lacks their namespace, or if it cannot tell
 /// versions apart.
-pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> Part {
+pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     let copied = Key {
         read_from: "copy",
         ..Key::new("kv")
@@ -64,31 +64,31 @@ pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> Part {
         [copied, Key::new("kv")],
     ];
 
-    let both = one_of(pairs.map(|[first, second]| {
+    let client_groups = one_of(pairs.map(|[first, second]| {
         let changes = array([
             all([first.write(), retries(context)]),
-            all([second.write(), later(context)]),
+            all([second.write(), follow_up(context)]),
             maybe(
                 60,
-                all([first.read(), later(context), requirement(context)]),
+                all([first.read(), follow_up(context), requirement(context)]),
             ),
         ]);
 
         let visits = array([
             all([second.read(), retries(context)]),
-            all([first.read(), later(context), requirement(context)]),
-            maybe(25, all([second.read(), later(context)])),
+            all([first.read(), follow_up(context), requirement(context)]),
+            maybe(25, all([second.read(), follow_up(context)])),
         ]);
         all([
             set("changes", client::with_steps(changes, scenarios, context)),
             set("visitors", client::with_steps(visits, scenarios, context)),
         ])
     }));
-    maybe(100, set("client", both))
+    maybe(100, set("client", client_groups))
 }
 
 /// The settings of a step that is not the first.
-fn later(context: &Context) -> Part {
+fn follow_up(context: &Context) -> SettingsStrategy {
     let at = one_of([context.city(), context.some_cities(), "edges".into()]);
     all([
         maybe(40, set("at", at)),
@@ -97,14 +97,14 @@ fn later(context: &Context) -> Part {
     ])
 }
 
-fn retries(context: &Context) -> Part {
+fn retries(context: &Context) -> SettingsStrategy {
     let rule = client::retries(context)
         .without("budget")
         .overridden_by(set("retries", one_of([1, 2])));
     maybe(30, set("retries", rule))
 }
 
-fn requirement(context: &Context) -> Part {
+fn requirement(context: &Context) -> SettingsStrategy {
     let keep = set("keep", context.ticks(&[0, 3, 10, 50]));
     let version = one_of([
         nothing(),
@@ -112,15 +112,15 @@ fn requirement(context: &Context) -> Part {
         fields("requires = 'same'"),
         keep,
     ]);
-    let some = all([
+    let constraint = all([
         version,
         maybe(35, set("by_version", flag())),
         maybe(40, set("fallback", one_of(["primary", "quorum"]))),
     ]);
     one_of([
-        some.clone(),
-        some.clone(),
-        some,
+        constraint.clone(),
+        constraint.clone(),
+        constraint,
         fields("requires = 'nothing'"),
     ])
 }

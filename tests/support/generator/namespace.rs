@@ -1,6 +1,6 @@
 //! Random namespaces, each with its clients.
 
-use super::part::{Part, all, array, fields, flag, instead, maybe, one_of, set};
+use super::part::{SettingsStrategy, all, array, fields, flag, instead, maybe, one_of, set};
 use super::settings::Settings;
 use super::{Clock, Context, Feature, Scenarios, cache, client, fault, flow};
 
@@ -9,13 +9,13 @@ const PRICE: &str = "reads.each_million = 1, writes = { each_million = 2, unit =
     origin_bytes.each_gb = 1, \
     egress.each_gb = 2, transfer.each_gb = 1, storage.each_gb = 1, machine_per_month = 10";
 
-pub(super) fn namespaces(scenarios: &Scenarios, context: &Context) -> Part {
-    let mut namespaces = vec![with_clients("kv", scenarios, context)];
+pub(super) fn namespaces(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
+    let mut namespaces = vec![namespace_with_clients("kv", scenarios, context)];
     if context.allows(Feature::SecondNamespace) {
-        let other = with_clients("other", scenarios, &context.with_other_replicas());
+        let other = namespace_with_clients("other", scenarios, &context.with_other_replicas());
         namespaces.push(context.feature(Feature::SecondNamespace, other));
     }
-    namespaces.push(context.feature(Feature::ChangeStreams, copy(context)));
+    namespaces.push(context.feature(Feature::ChangeStreams, downstream_namespace(context)));
     if context.allows(Feature::Flows) {
         namespaces.push(context.feature(Feature::Flows, flow::flows(scenarios, context)));
     }
@@ -33,7 +33,11 @@ fn share_keys_with_copy(settings: Settings) -> Settings {
     settings.with_copy("namespace.kv.keys", "namespace.copy.keys")
 }
 
-fn with_clients(name: &str, scenarios: &Scenarios, context: &Context) -> Part {
+fn namespace_with_clients(
+    name: &str,
+    scenarios: &Scenarios,
+    context: &Context,
+) -> SettingsStrategy {
     let policy = one_of(scenarios.policies.iter().map(|policy| policy(context)));
     let timeout = context.ticks(&[4, 5, 10, 15, 30, 60, 100, 200]);
 
@@ -41,7 +45,7 @@ fn with_clients(name: &str, scenarios: &Scenarios, context: &Context) -> Part {
         set("keys", keys(context)),
         set("replicas", context.replicas.clone()).overridden_by(policy),
         context.feature(Feature::Caches, set("cache", cache::caches(context))),
-        super::site::own_servers(context),
+        super::site::dedicated_servers(context),
         conflicts(context),
         set("quota", quota(context)),
         context.feature(Feature::Tokens, set("token", client::token(context))),
@@ -63,25 +67,29 @@ fn with_clients(name: &str, scenarios: &Scenarios, context: &Context) -> Part {
     ])
 }
 
-fn keys(context: &Context) -> Part {
-    let few = all([
+fn keys(context: &Context) -> SettingsStrategy {
+    let simple_keys = all([
         set("count", one_of([1, 4, 30])),
         maybe(35, set("popularity.zipf", 1.1)),
         maybe(40, set("existing", 0.5)),
     ]);
-    let any = all([
+    let varied_keys = all([
         set("count", one_of([1, 2, 2, 5, 20, 300, 5_000])),
         maybe(80, set("popularity", popularity(context))),
         maybe(60, set("existing", one_of([1.0, 0.5, 0.0]))),
     ]);
     let size = fields("size.lognormal = { median = '3kB', sigma = 1.0 }");
     all([
-        instead(context.percent(Feature::KeyPatterns), any, few),
+        instead(
+            context.percent(Feature::KeyPatterns),
+            varied_keys,
+            simple_keys,
+        ),
         context.rarity(30, size),
     ])
 }
 
-pub(super) fn popularity(context: &Context) -> Part {
+pub(super) fn popularity(context: &Context) -> SettingsStrategy {
     one_of([
         "uniform".into(),
         set("zipf", 1.1),
@@ -94,7 +102,7 @@ pub(super) fn popularity(context: &Context) -> Part {
 }
 
 /// How concurrent writes and updates are resolved.
-fn conflicts(context: &Context) -> Part {
+fn conflicts(context: &Context) -> SettingsStrategy {
     let skew = context.ticks(&[1, 4, 10, 30]);
     let clock = all([
         one_of([set("skew.normal", skew.clone()), set("skew.uniform", skew)]),
@@ -125,7 +133,7 @@ fn conflicts(context: &Context) -> Part {
     ])
 }
 
-fn quota(context: &Context) -> Part {
+fn quota(context: &Context) -> SettingsStrategy {
     let write_rate = context.rate(&[10, 20, 40, 60, 100]);
     let writes = all([
         one_of(["writes_per_key", "writes"].map(|key| set(key, write_rate.clone()))),
@@ -138,7 +146,7 @@ fn quota(context: &Context) -> Part {
     ])
 }
 
-fn visibility(context: &Context) -> Part {
+fn visibility(context: &Context) -> SettingsStrategy {
     let options = all([
         maybe(65, set("writes", one_of([1.0, 1.0, 0.5, 0.1, 0.0]))),
         maybe(35, set("from", context.some_cities())),
@@ -153,13 +161,13 @@ fn visibility(context: &Context) -> Part {
     }
 }
 
-fn probe_delays(context: &Context) -> Part {
+fn probe_delays(context: &Context) -> SettingsStrategy {
     let delays = [0, 1, 4, 10, 60].map(|ticks| maybe(60, context.time(ticks).into()));
     instead(70, array(delays), array([]))
 }
 
 /// The namespace `copy`, which receives the changes of `kv`, and its readers.
-fn copy(context: &Context) -> Part {
+fn downstream_namespace(context: &Context) -> SettingsStrategy {
     let replicas = &context.cities[1..4];
     let replication = one_of([
         fields("multi-primary = {}"),

@@ -1,7 +1,7 @@
 //! Random networks.
 
 use super::context::{CITIES, uniform_up_to};
-use super::part::{Part, all, array, fields, instead, maybe, nothing, one_of, set};
+use super::part::{SettingsStrategy, all, array, fields, instead, maybe, nothing, one_of, set};
 use super::{Clock, Context, Feature};
 
 pub(super) const RTT_FILE: &str = "rtt.csv";
@@ -15,7 +15,7 @@ const LEGS: [&str; 6] = [
     "write_ack",
 ];
 
-pub(super) fn network(context: &Context) -> Part {
+pub(super) fn network(context: &Context) -> SettingsStrategy {
     let link = all([
         set("from", context.city()),
         set("to", context.some_cities()),
@@ -29,7 +29,7 @@ pub(super) fn network(context: &Context) -> Part {
     ])
 }
 
-fn round_trip(context: &Context) -> Part {
+fn round_trip(context: &Context) -> SettingsStrategy {
     let constant = match context.clock {
         Clock::Seconds => context.ticks(&[0, 1, 4, 10]),
         Clock::Coarse => context.ticks(&[0, 2, 4, 10, 40]),
@@ -52,7 +52,7 @@ fn round_trip(context: &Context) -> Part {
 }
 
 /// A delay for each pair of cities.
-fn all_pairs(context: &Context) -> Part {
+fn all_pairs(context: &Context) -> SettingsStrategy {
     let delay = context.delay();
     let mut pairs = Vec::new();
     for (position, from) in context.cities.iter().enumerate() {
@@ -75,7 +75,7 @@ pub(super) fn rtt_file() -> String {
     file
 }
 
-fn jitter(context: &Context) -> Part {
+fn jitter(context: &Context) -> SettingsStrategy {
     if !context.has_random_delays {
         return nothing();
     }
@@ -87,7 +87,7 @@ fn jitter(context: &Context) -> Part {
     maybe(45, set("jitter", jitter))
 }
 
-fn legs(context: &Context) -> Part {
+fn legs(context: &Context) -> SettingsStrategy {
     let mut kinds = vec![slow_leg(context, &LEGS)];
     if context.clock == Clock::Seconds {
         // Reads overtake writes, so that many are stale.
@@ -105,7 +105,7 @@ fn legs(context: &Context) -> Part {
     )
 }
 
-fn slow_leg(context: &Context, legs: &[&str]) -> Part {
+fn slow_leg(context: &Context, legs: &[&str]) -> SettingsStrategy {
     let delay = instead(15, context.time(60).into(), context.delay());
     one_of(legs.iter().map(|leg| set(leg, delay.clone())))
 }

@@ -1,14 +1,16 @@
 //! Random replication policies. A property lists those for which it holds.
 
 use super::context::FOREVER;
-use super::part::{Part, all, array, computed, fields, instead, maybe, number, one_of, set, table};
+use super::part::{
+    SettingsStrategy, all, array, computed, fields, instead, maybe, number, one_of, set, table,
+};
 use super::{Clock, Context, Feature};
 
 /// Draws the settings of a namespace that choose its policy.
-pub type Policy = fn(&Context) -> Part;
+pub type PolicyStrategy = fn(&Context) -> SettingsStrategy;
 
 /// Policies with more options are listed twice.
-pub const ALL: &[Policy] = &[
+pub const ALL: &[PolicyStrategy] = &[
     multi_primary,
     stores,
     quorum,
@@ -21,7 +23,7 @@ pub const ALL: &[Policy] = &[
 ];
 
 /// Only the first replica.
-pub fn single(context: &Context) -> Part {
+pub fn single(context: &Context) -> SettingsStrategy {
     all([
         set("replicas", context.replicas[..1].to_vec()),
         fields("replication.single = {}"),
@@ -29,27 +31,27 @@ pub fn single(context: &Context) -> Part {
 }
 
 /// One copy of each key, at any of the replicas.
-pub fn single_per_key(_: &Context) -> Part {
+pub fn single_per_key(_: &Context) -> SettingsStrategy {
     fields("replication.single.per_key = true")
 }
 
 /// A quorum with any R and W.
-pub fn quorum(context: &Context) -> Part {
+pub fn quorum(context: &Context) -> SettingsStrategy {
     let n = context.replicas.len();
-    let of_all = all([set("r", number(1..=n)), set("w", number(1..=n))]);
-    let of_some = one_of([fewer_copies(n), scoped(context)]);
+    let full_sizes = all([set("r", number(1..=n)), set("w", number(1..=n))]);
+    let partial_sizes = one_of([sizes_with_replication_factor(n), regional_sizes(context)]);
     let percent = context.percent(Feature::PartialQuorums);
-    quorum_of(context, instead(percent, of_some, of_all))
+    quorum_with(context, instead(percent, partial_sizes, full_sizes))
 }
 
-fn fewer_copies(replicas: usize) -> Part {
+fn sizes_with_replication_factor(replicas: usize) -> SettingsStrategy {
     computed((1..=replicas, 1..=replicas, 1..=replicas), |(n, r, w)| {
         format!("n = {}, r = {r}, w = {w}", n.max(r).max(w))
     })
 }
 
 /// R and W within regions. By default, each location is a region.
-fn scoped(context: &Context) -> Part {
+fn regional_sizes(context: &Context) -> SettingsStrategy {
     let mut layouts = vec![fields("r = 1, w = 1")];
     for split in 1..context.replicas.len() {
         let (near, far) = context.replicas.split_at(split);
@@ -69,23 +71,23 @@ fn scoped(context: &Context) -> Part {
 }
 
 /// A quorum with R + W > N.
-pub fn strict_quorum(context: &Context) -> Part {
+pub fn strict_quorum(context: &Context) -> SettingsStrategy {
     let n = context.replicas.len();
     let sizes = computed((1..=n, 1..=n), move |(r, w)| {
         format!("r = {}, w = {w}", r.max(n + 1 - w))
     });
-    quorum_of(context, sizes)
+    quorum_with(context, sizes)
 }
 
 /// A quorum with R + W = N + 1, and at least this W.
-pub fn minimal_quorum(context: &Context, least_w: usize) -> Part {
+pub fn minimal_quorum(context: &Context, min_w: usize) -> SettingsStrategy {
     let n = context.replicas.len();
-    let sizes = computed(least_w..=n, move |w| format!("r = {}, w = {w}", n + 1 - w));
-    quorum_of(context, sizes)
+    let sizes = computed(min_w..=n, move |w| format!("r = {}, w = {w}", n + 1 - w));
+    quorum_with(context, sizes)
 }
 
 /// A quorum whose R and W are majorities of at least two replicas, with blocking read repair.
-pub fn atomic_quorum(context: &Context) -> Part {
+pub fn atomic_quorum(context: &Context) -> SettingsStrategy {
     let n = context.replicas.len();
     let majority = n / 2 + 1..=n;
     let sizes = computed(
@@ -95,13 +97,13 @@ pub fn atomic_quorum(context: &Context) -> Part {
             format!("n = {copies}, r = {r}, w = {w}")
         },
     );
-    quorum_of(context, sizes).overridden_by(set("replication.quorum.read_repair", "blocking"))
+    quorum_with(context, sizes).overridden_by(set("replication.quorum.read_repair", "blocking"))
 }
 
 /// A quorum of at least two replicas with anti-entropy.
-pub fn quorum_with_anti_entropy(context: &Context) -> Part {
+pub fn quorum_with_anti_entropy(context: &Context) -> SettingsStrategy {
     let w = number(1..=context.replicas.len());
-    let anti_entropy = set("anti_entropy", contacts(context));
+    let anti_entropy = set("anti_entropy", peer_sync(context));
     set(
         "replication.quorum",
         all([set("r", 1), set("w", w), anti_entropy]),
@@ -109,7 +111,7 @@ pub fn quorum_with_anti_entropy(context: &Context) -> Part {
 }
 
 /// A quorum with these `sizes` and any options that the property allows.
-pub fn quorum_of(context: &Context, sizes: Part) -> Part {
+pub fn quorum_with(context: &Context, sizes: SettingsStrategy) -> SettingsStrategy {
     let coordinator = one_of(["nearest".into(), "local".into(), set("at", context.city())]);
     let some_replicas = all([
         set("reads_to", one_of(["nearest", "random"])),
@@ -123,7 +125,7 @@ pub fn quorum_of(context: &Context, sizes: Part) -> Part {
         "blocking",
         "blocking",
     ]);
-    let anti_entropy = set("anti_entropy", contacts(context));
+    let anti_entropy = set("anti_entropy", peer_sync(context));
 
     let settings = all([
         sizes,
@@ -138,7 +140,7 @@ pub fn quorum_of(context: &Context, sizes: Part) -> Part {
 }
 
 /// When a second request is sent.
-pub(super) fn hedge_delay(context: &Context) -> Part {
+pub(super) fn hedge_delay(context: &Context) -> SettingsStrategy {
     one_of([
         context.ticks(&[1, 2, 3]),
         context.ticks(&[0, 4, 10, 20, 30]),
@@ -146,7 +148,7 @@ pub(super) fn hedge_delay(context: &Context) -> Part {
     ])
 }
 
-fn hints(context: &Context) -> Part {
+fn hints(context: &Context) -> SettingsStrategy {
     all([
         set("hints.after", context.ticks(&[1, 4, 10, 15, 30])),
         set("hints.retry", context.ticks(&[2, 10, 40, 50, 200])),
@@ -156,30 +158,30 @@ fn hints(context: &Context) -> Part {
 }
 
 /// How replicas contact each other, in gossip and anti-entropy.
-fn contacts(context: &Context) -> Part {
+fn peer_sync(context: &Context) -> SettingsStrategy {
     let every = match context.clock {
         Clock::Seconds => context.ticks(&[1, 15, 25, 50]),
         Clock::Coarse => context.ticks(&[5, 20, 100]),
     };
-    let others = context.replicas.len().max(2) - 1;
+    let peers = context.replicas.len().max(2) - 1;
     let tombstones = context.ticks(&[0, 4, 10, 30, FOREVER]);
     all([
         set("every", every),
         maybe(80, set("direction", one_of(["push", "pull", "both"]))),
         maybe(80, set("timing", one_of(["spread", "in-step", "poisson"]))),
-        maybe(70, set("fan_out", number(1..=others))),
+        maybe(70, set("fan_out", number(1..=peers))),
         context.feature(Feature::Tombstones, set("tombstones", tombstones)),
     ])
 }
 
-pub fn gossip(context: &Context) -> Part {
+pub fn gossip(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
         return single(context);
     }
-    set("replication.gossip", contacts(context))
+    set("replication.gossip", peer_sync(context))
 }
 
-pub fn multi_primary(context: &Context) -> Part {
+pub fn multi_primary(context: &Context) -> SettingsStrategy {
     let replay_lag = context.feature(Feature::ReplicaLags, set("replay_lag", lag(context)));
     table(
         "replication.multi-primary",
@@ -188,13 +190,13 @@ pub fn multi_primary(context: &Context) -> Part {
 }
 
 /// How writes reach followers. `trees` are the possible numbers of children in a tree.
-fn fan_out(context: &Context, trees: &[u32]) -> Part {
+fn fan_out(context: &Context, branching_factors: &[u32]) -> SettingsStrategy {
     let lag = maybe(60, set("lag", lag(context)));
     let period = context.ticks(&[3, 10, 25, 35, 60, 200]);
 
     // Only primary-backup has trees, and only it can pull on a write.
     let on_write = maybe(
-        if trees.is_empty() { 0 } else { 30 },
+        if branching_factors.is_empty() { 0 } else { 30 },
         set("pull_on_write", true),
     );
 
@@ -203,8 +205,11 @@ fn fan_out(context: &Context, trees: &[u32]) -> Part {
         all([set("fan_out", "log"), lag.clone()]),
         all([set("fan_out.pull", period), on_write]),
     ];
-    if !trees.is_empty() {
-        kinds.push(all([set("fan_out.tree", one_of(trees.to_vec())), lag]));
+    if !branching_factors.is_empty() {
+        kinds.push(all([
+            set("fan_out.tree", one_of(branching_factors.to_vec())),
+            lag,
+        ]));
     }
     context.feature(Feature::FanOuts, one_of(kinds))
 }
@@ -221,7 +226,7 @@ pub enum Mode {
 }
 
 impl Mode {
-    fn part(self, context: &Context) -> Part {
+    fn strategy(self, context: &Context) -> SettingsStrategy {
         let backups = context.replicas.len() - 1;
         match self {
             Mode::Asynchronous => "asynchronous".into(),
@@ -244,43 +249,46 @@ pub const ALL_MODES: &[Mode] = &[
 
 /// Which replica answers reads.
 #[derive(Clone, Copy)]
-pub enum ReadFrom {
+pub enum ReadSource {
     /// Or a random one: any replica may answer.
     Nearest,
     Primary,
     Either,
 }
 
-pub fn primary_backup(context: &Context) -> Part {
-    let usual = primary_backup_with(context, ALL_MODES, ReadFrom::Either);
-    let percent = context.percent(Feature::Bounds);
+pub fn primary_backup(context: &Context) -> SettingsStrategy {
+    let base = primary_backup_with(context, ALL_MODES, ReadSource::Either);
+    let percent_bounded = context.percent(Feature::Bounds);
     let percent_lagging = context.percent(Feature::ReplicaLags);
-    let usual = instead(percent_lagging, replaying_backups(context), usual);
-    instead(percent, bounded_backups(context), usual)
+    let base = instead(percent_lagging, replaying_backups(context), base);
+    instead(percent_bounded, bounded_backups(context), base)
 }
 
-fn lag(context: &Context) -> Part {
+fn lag(context: &Context) -> SettingsStrategy {
     instead(25, context.long(), context.delay())
 }
 
 /// Lags for all followers, and others for `replica`.
-fn replica_lags(context: &Context, replica: &str) -> Part {
-    let own = one_of([set("lag", lag(context)), set("replay_lag", lag(context))]);
+fn replica_lags(context: &Context, replica: &str) -> SettingsStrategy {
+    let lag_override = one_of([set("lag", lag(context)), set("replay_lag", lag(context))]);
     all([
         maybe(50, set("lag", lag(context))),
         maybe(70, set("replay_lag", lag(context))),
-        maybe(50, set(&format!("per_replica.{replica}"), own)),
+        maybe(50, set(&format!("per_replica.{replica}"), lag_override)),
     ])
 }
 
 /// Backups that apply writes later than they receive them.
-fn replaying_backups(context: &Context) -> Part {
+fn replaying_backups(context: &Context) -> SettingsStrategy {
     let [primary, .., backup] = &context.replicas[..] else {
         return single(context);
     };
-    let waiting = [Mode::SemiSynchronous, Mode::Synchronous, Mode::Dynamic];
-    let waits = all([
-        set("mode", one_of(waiting.map(|mode| mode.part(context)))),
+    let blocking_modes = [Mode::SemiSynchronous, Mode::Synchronous, Mode::Dynamic];
+    let commit_settings = all([
+        set(
+            "mode",
+            one_of(blocking_modes.map(|mode| mode.strategy(context))),
+        ),
         set("acknowledge", one_of(["received", "applied", "confirmed"])),
     ]);
     let promote_after = context.ticks(&[3, 10, 30, 50]);
@@ -291,18 +299,22 @@ fn replaying_backups(context: &Context) -> Part {
             "fan_out",
             one_of(["per-key".into(), "log".into(), set("tree", 1)]),
         ),
-        maybe(60, waits),
+        maybe(60, commit_settings),
         replica_lags(context, backup),
         context.feature(Feature::Failover, set("promote_after", promote_after)),
     ]);
     set("replication.primary-backup", settings)
 }
 
-pub fn primary_backup_with(context: &Context, modes: &[Mode], read_from: ReadFrom) -> Part {
+pub fn primary_backup_with(
+    context: &Context,
+    modes: &[Mode],
+    read_from: ReadSource,
+) -> SettingsStrategy {
     let read_from = match read_from {
-        ReadFrom::Nearest => one_of(["nearest", "nearest", "random", "random-backup"]),
-        ReadFrom::Primary => "primary".into(),
-        ReadFrom::Either => one_of([
+        ReadSource::Nearest => one_of(["nearest", "nearest", "random", "random-backup"]),
+        ReadSource::Primary => "primary".into(),
+        ReadSource::Either => one_of([
             "nearest",
             "nearest",
             "primary",
@@ -314,7 +326,10 @@ pub fn primary_backup_with(context: &Context, modes: &[Mode], read_from: ReadFro
 
     let settings = all([
         set("primary", context.replica()),
-        set("mode", one_of(modes.iter().map(|mode| mode.part(context)))),
+        set(
+            "mode",
+            one_of(modes.iter().map(|mode| mode.strategy(context))),
+        ),
         set("read_from", read_from),
         fan_out(context, &[1, 2, 3]),
         context.feature(Feature::Failover, failover(context)),
@@ -323,7 +338,7 @@ pub fn primary_backup_with(context: &Context, modes: &[Mode], read_from: ReadFro
 }
 
 /// What happens when the primary fails.
-fn failover(context: &Context) -> Part {
+fn failover(context: &Context) -> SettingsStrategy {
     let promote_after = set("promote_after", context.ticks(&[3, 10, 30, 50]));
     if context.replicas.len() == 1 {
         return promote_after;
@@ -338,19 +353,19 @@ fn failover(context: &Context) -> Part {
 }
 
 /// A primary whose backups are behind by a bounded age, number of versions, or both.
-pub fn bounded_backups(context: &Context) -> Part {
+pub fn bounded_backups(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
         return single(context);
     }
     let bounds = bounds(context, &["nobody", "reader", "writer"]);
     all([
-        primary_backup_with(context, &[Mode::Asynchronous], ReadFrom::Nearest),
+        primary_backup_with(context, &[Mode::Asynchronous], ReadSource::Nearest),
         set("replication.primary-backup.bounds", bounds),
     ])
 }
 
 /// A consensus log whose followers answer reads within bounds.
-pub fn bounded_followers(context: &Context) -> Part {
+pub fn bounded_followers(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
         return single(context);
     }
@@ -360,12 +375,12 @@ pub fn bounded_followers(context: &Context) -> Part {
     ])
 }
 
-fn bounds(context: &Context, who_waits: &[&str]) -> Part {
+fn bounds(context: &Context, waiters: &[&str]) -> SettingsStrategy {
     let versions = set("versions", one_of([1, 2, 5]));
     let age = set("age", context.ticks(&[2, 4, 15, 20, 30]));
     all([
         one_of([versions.clone(), age.clone(), all([versions, age])]),
-        set("waits", one_of(who_waits.to_vec())),
+        set("waits", one_of(waiters.to_vec())),
     ])
 }
 
@@ -381,7 +396,7 @@ pub enum Reads {
 }
 
 impl Reads {
-    fn part(self, context: &Context) -> Part {
+    fn strategy(self, context: &Context) -> SettingsStrategy {
         match self {
             Reads::Lease => "lease".into(),
             Reads::Local => one_of(["local", "local", "secondary"]),
@@ -405,9 +420,9 @@ pub const ALL_READS: &[Reads] = &[
     Reads::Past,
 ];
 
-pub fn consensus(context: &Context) -> Part {
-    let usual = consensus_with(context, ALL_READS);
-    let percent = context.percent(Feature::Bounds) / 2;
+pub fn consensus(context: &Context) -> SettingsStrategy {
+    let base = consensus_with(context, ALL_READS);
+    let percent_bounded = context.percent(Feature::Bounds) / 2;
     let uncommitted = all([
         consensus_with(context, &[Reads::Local]),
         set("replication.consensus.uncommitted_reads", true),
@@ -415,34 +430,33 @@ pub fn consensus(context: &Context) -> Part {
             Feature::Failover,
             set(
                 "replication.consensus.w",
-                one_of([Part::from(1), "majority".into()]),
+                one_of([SettingsStrategy::from(1), "majority".into()]),
             ),
         ),
     ]);
-    let usual = instead(
-        context.percent(Feature::ReplicaLags) / 2,
-        uncommitted,
-        usual,
-    );
+    let base = instead(context.percent(Feature::ReplicaLags) / 2, uncommitted, base);
     if context.replicas.len() == 1 {
-        return usual;
+        return base;
     }
 
     let lags = replica_lags(context, context.replicas[0]);
     all([
-        instead(percent, bounded_followers(context), usual),
+        instead(percent_bounded, bounded_followers(context), base),
         context.feature(Feature::ReplicaLags, set("replication.consensus", lags)),
     ])
 }
 
-pub fn consensus_with(context: &Context, reads: &[Reads]) -> Part {
+pub fn consensus_with(context: &Context, reads: &[Reads]) -> SettingsStrategy {
     let election_timeout = match context.clock {
         Clock::Seconds => context.ticks(&[10, 50]),
         Clock::Coarse => context.medium(),
     };
     let settings = all([
         one_of((0..context.replicas.len()).map(|leader| members(context, leader))),
-        set("reads", one_of(reads.iter().map(|kind| kind.part(context)))),
+        set(
+            "reads",
+            one_of(reads.iter().map(|kind| kind.strategy(context))),
+        ),
         maybe(85, set("election_timeout", election_timeout)),
         maybe(35, set("commit_notice", context.short())),
         maybe(35, set("commit_wait", context.short())),
@@ -454,7 +468,7 @@ pub fn consensus_with(context: &Context, reads: &[Reads]) -> Part {
 
 /// The leader at this position among the replicas, and perhaps a witness or an arbiter, and a
 /// learner.
-fn members(context: &Context, leader: usize) -> Part {
+fn members(context: &Context, leader: usize) -> SettingsStrategy {
     let mut others = context.replicas.clone();
     let mut members = vec![set("leader", others.remove(leader))];
     let roles: [&[&str]; 2] = [&["witnesses", "arbiters"], &["learners"]];
@@ -468,17 +482,17 @@ fn members(context: &Context, leader: usize) -> Part {
 }
 
 /// Central stores.
-pub fn stores(context: &Context) -> Part {
-    let some = set("k", number(1..=context.replicas.len()));
+pub fn stores(context: &Context) -> SettingsStrategy {
+    let ack_count = set("k", number(1..=context.replicas.len()));
     let settings = all([
-        set("ack", one_of(["first".into(), "all".into(), some])),
+        set("ack", one_of(["first".into(), "all".into(), ack_count])),
         maybe(70, set("read", one_of(["race", "nearest"]))),
         context.feature(Feature::StoreRepairs, set("repair", store_repair(context))),
     ]);
     set("replication.stores", settings)
 }
 
-fn store_repair(context: &Context) -> Part {
+fn store_repair(context: &Context) -> SettingsStrategy {
     let after = set("after", one_of([context.delay(), context.lifetime()]));
     let crawler = set("crawler", context.ticks(&[3, 40, 100, 150]));
     all([

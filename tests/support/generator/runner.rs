@@ -20,35 +20,35 @@ use proptest::test_runner::{
     contextualize_config,
 };
 
-use super::Sample;
+use super::GeneratedScenario;
 
 /// Returns the number of checked scenarios.
 #[track_caller]
 pub(super) fn check(
-    samples: &impl Strategy<Value = Sample>,
+    scenarios: &impl Strategy<Value = GeneratedScenario>,
     cases: usize,
-    property: &mut dyn FnMut(&Sample),
+    property: &mut dyn FnMut(&GeneratedScenario),
 ) -> usize {
     let property = RefCell::new(property);
     let mut runner = TestRunner::new(config(cases as u32));
-    let result = runner.run(samples, |sample| {
-        let sample = sample
+    let result = runner.run(scenarios, |scenario| {
+        let scenario = scenario
             .repaired()
-            .map_err(|refusal| TestCaseError::reject(refusal.message))?;
-        property.borrow_mut()(&sample);
+            .map_err(|rejection| TestCaseError::reject(rejection.message))?;
+        property.borrow_mut()(&scenario);
         Ok(())
     });
 
     match result {
         Ok(()) => runner.config().cases as usize,
         Err(TestError::Abort(reason)) => panic!("{reason}\n{runner}"),
-        Err(TestError::Fail(reason, sample)) => {
-            let Ok(sample) = sample.repaired() else {
+        Err(TestError::Fail(reason, scenario)) => {
+            let Ok(scenario) = scenario.repaired() else {
                 panic!("shrinking ended on an invalid scenario: {reason}");
             };
             // proptest hides the location of the failed assertion. Failing once more prints it.
-            let _ = panic::catch_unwind(AssertUnwindSafe(|| property.borrow_mut()(&sample)));
-            panic!("the property fails in this scenario:\n\n{sample:?}\n{reason}");
+            let _ = panic::catch_unwind(AssertUnwindSafe(|| property.borrow_mut()(&scenario)));
+            panic!("the property fails in this scenario:\n\n{scenario:?}\n{reason}");
         }
     }
 }

@@ -7,11 +7,11 @@ use toml::Value;
 
 use edgelag_base::SourceFile;
 use edgelag_base::Time;
-use edgelag_experiment::{self as experiment, CaseTrials, Row};
+use edgelag_experiment::{self as experiment, CaseTrials, SummaryRow};
 use edgelag_model::case::Case;
 use edgelag_scenario::{self as scenario, Scenario};
 use edgelag_sim::Execution;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 
 use super::client::TRACE_FILE;
 use super::network::{RTT_FILE, rtt_file};
@@ -21,24 +21,24 @@ use crate::lab::all_rows;
 const SCENARIO_FILE: &str = "case.toml";
 
 /// Why the loader rejects a scenario.
-pub(super) struct Refusal {
+pub(super) struct Rejection {
     pub(super) message: String,
     /// The keys of the settings and tables that the errors point to.
     keys: Vec<String>,
 }
 
 /// A scenario that a property is checked on. Keys are dotted, as in `namespace.kv.cache.edge`.
-pub struct Sample {
+pub struct GeneratedScenario {
     settings: Settings,
     /// The content of the trace that clients may replay.
     trace: String,
-    loaded: OnceCell<Result<Scenario, Refusal>>,
+    loaded: OnceCell<Result<Scenario, Rejection>>,
 }
 
 /// Loading.
-impl Sample {
-    pub(super) fn new(settings: Settings, trace: String) -> Sample {
-        Sample {
+impl GeneratedScenario {
+    pub(super) fn new(settings: Settings, trace: String) -> GeneratedScenario {
+        GeneratedScenario {
             settings,
             trace,
             loaded: OnceCell::new(),
@@ -47,9 +47,9 @@ impl Sample {
 
     /// Drops the optional settings that the loader rejects. So the generator does not repeat the
     /// loader's rules about which settings fit together.
-    pub(super) fn repaired(mut self) -> Result<Sample, Refusal> {
+    pub(super) fn repaired(mut self) -> Result<GeneratedScenario, Rejection> {
         loop {
-            let refusal = match self.load() {
+            let rejection = match self.load() {
                 Ok(scenario) if settles_slowly(&scenario.cases[0]) => {
                     self = self.with("start = 'cold'");
                     continue;
@@ -58,15 +58,15 @@ impl Sample {
                     self.loaded = OnceCell::from(Ok(scenario));
                     return Ok(self);
                 }
-                Err(refusal) => refusal,
+                Err(rejection) => rejection,
             };
 
-            let size = self.size();
-            for key in &refusal.keys {
+            let count_before = self.setting_count();
+            for key in &rejection.keys {
                 self.settings.drop_optional(key);
             }
-            if self.size() == size {
-                return Err(refusal);
+            if self.setting_count() == count_before {
+                return Err(rejection);
             }
         }
     }
@@ -87,7 +87,7 @@ impl Sample {
         }
     }
 
-    fn load(&self) -> Result<Scenario, Refusal> {
+    fn load(&self) -> Result<Scenario, Rejection> {
         let text = self.text();
         let read_file = |name: &str| self.open(name);
         scenario::load(SCENARIO_FILE, text.as_bytes(), &[], &read_file)
@@ -100,7 +100,7 @@ impl Sample {
                     .filter(|span| span.name == SCENARIO_FILE)
                     .map(|span| last_key(&text[..span.range.end]).to_owned())
                     .collect();
-                Refusal {
+                Rejection {
                     message: failure.to_string(),
                     keys,
                 }
@@ -116,7 +116,7 @@ impl Sample {
     pub fn scenario(&self) -> &Scenario {
         match self.loaded.get_or_init(|| self.load()) {
             Ok(scenario) => scenario,
-            Err(refusal) => panic!("{}", refusal.message),
+            Err(rejection) => panic!("{}", rejection.message),
         }
     }
 
@@ -130,7 +130,10 @@ impl Sample {
 fn settles_slowly(case: &Case) -> bool {
     const MAX_DURATIONS: u64 = 5;
 
-    let mut settling_times = case.namespaces.iter().map(|it| Time::ZERO.since(it.begins));
+    let mut settling_times = case
+        .namespaces
+        .iter()
+        .map(|namespace| Time::ZERO.since(namespace.starts_at));
     settling_times
         .any(|settling_time| settling_time.as_nanos() > MAX_DURATIONS * case.duration.as_nanos())
 }
@@ -154,43 +157,43 @@ fn last_key(text: &str) -> &str {
 }
 
 /// Running, by the direct execution.
-impl Sample {
+impl GeneratedScenario {
     #[track_caller]
     pub fn run(&self, threads: usize) -> Vec<CaseTrials<'_>> {
         let cases = &self.scenario().cases;
-        match experiment::run(cases, threads, Execution::Direct, &|_| true) {
-            Ok(outcomes) => outcomes,
+        match experiment::run(cases, threads, Execution::Partitioned, &|_| true) {
+            Ok(trials) => trials,
             Err(error) => panic!("{error}"),
         }
     }
 
     #[track_caller]
-    pub fn trials(&self) -> Vec<Observations> {
+    pub fn trials(&self) -> Vec<TrialResult> {
         self.run(1).remove(0).trials
     }
 
     /// The first trial.
     #[track_caller]
-    pub fn trial(&self) -> Observations {
+    pub fn trial(&self) -> TrialResult {
         self.trials().remove(0)
     }
 
     /// The estimates.
     #[track_caller]
-    pub fn rows(&self) -> Vec<Row> {
+    pub fn rows(&self) -> Vec<SummaryRow> {
         all_rows(&self.run(2))
     }
 }
 
 /// Reading settings.
-impl Sample {
+impl GeneratedScenario {
     /// The scenario as TOML.
     pub fn text(&self) -> String {
         self.settings.to_string()
     }
 
     /// The number of settings.
-    fn size(&self) -> usize {
+    fn setting_count(&self) -> usize {
         self.settings.len()
     }
 
@@ -239,38 +242,38 @@ impl Sample {
 }
 
 /// Variations. `fields` are written as in an inline table: `seed = 1, trials = 2`.
-impl Sample {
+impl GeneratedScenario {
     /// The same with the smallest weighted sample; `None` if that is rejected, or would save
     /// little.
-    pub fn sampled(&self) -> Option<Sample> {
+    pub fn sampled(&self) -> Option<GeneratedScenario> {
         let sampled = self.with("sample = 1000");
         (sampled.is_valid() && sampled.case().sample.is_some()).then_some(sampled)
     }
 
     /// Adds settings, which replace those with the same keys.
     #[track_caller]
-    pub fn with(&self, fields: &str) -> Sample {
-        self.vary(self.settings.clone().overridden_by(Settings::parse(fields)))
+    pub fn with(&self, fields: &str) -> GeneratedScenario {
+        self.with_settings(self.settings.clone().overridden_by(Settings::parse(fields)))
     }
 
     /// Adds settings before all others, which changes the indices of namespaces and locations.
     #[track_caller]
-    pub fn preceded_by(&self, fields: &str) -> Sample {
-        self.vary(Settings::parse(fields).overridden_by(self.settings.clone()))
+    pub fn preceded_by(&self, fields: &str) -> GeneratedScenario {
+        self.with_settings(Settings::parse(fields).overridden_by(self.settings.clone()))
     }
 
     /// Removes a setting or a whole table.
-    pub fn without(&self, key: &str) -> Sample {
-        self.vary(self.settings.clone().without(key))
+    pub fn without(&self, key: &str) -> GeneratedScenario {
+        self.with_settings(self.settings.clone().without(key))
     }
 
-    fn vary(&self, settings: Settings) -> Sample {
-        Sample::new(settings, self.trace.clone())
+    fn with_settings(&self, settings: Settings) -> GeneratedScenario {
+        GeneratedScenario::new(settings, self.trace.clone())
     }
 }
 
 /// The scenario, followed by the files that it names.
-impl fmt::Debug for Sample {
+impl fmt::Debug for GeneratedScenario {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = self.text();
         write!(out, "{text}")?;

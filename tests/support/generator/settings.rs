@@ -130,7 +130,7 @@ impl Settings {
 
     /// Whether other settings fill a table with this key. They replace an empty table, or a default
     /// such as `at = "edges"`.
-    fn is_replaced(&self, setting: &Setting) -> bool {
+    fn is_shadowed(&self, setting: &Setting) -> bool {
         let is_inside = |other: &Setting| other.key != setting.key && other.is_within(&setting.key);
         self.0.iter().any(is_inside)
     }
@@ -146,7 +146,7 @@ impl FromIterator<Settings> for Settings {
 impl fmt::Display for Settings {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         for setting in &self.0 {
-            if !self.is_replaced(setting) {
+            if !self.is_shadowed(setting) {
                 writeln!(out, "{} = {}", setting.key, setting.value)?;
             }
         }

@@ -2,13 +2,13 @@
 
 use edgelag_model::cache::EvictionSpec;
 
-use super::part::{Part, all, fields, instead, maybe, one_of, set};
+use super::part::{SettingsStrategy, all, fields, instead, maybe, one_of, set};
 use super::{Clock, Context, Feature};
 
-pub(super) fn sites(context: &Context) -> Part {
+pub(super) fn sites(context: &Context) -> SettingsStrategy {
     // The group "replicas" also has the replicas of namespaces that a property adds.
-    let mut replicas = Part::from(context.replicas.clone());
-    let mut edges = Part::from("edges");
+    let mut replicas = SettingsStrategy::from(context.replicas.clone());
+    let mut edges = SettingsStrategy::from("edges");
     if context.allows(Feature::Rarities) {
         replicas = instead(33, context.some_cities(), "replicas".into());
         edges = instead(33, context.some_cities(), edges);
@@ -24,19 +24,19 @@ pub(super) fn sites(context: &Context) -> Part {
 }
 
 /// Settings for the servers of a namespace's own replicas.
-pub(super) fn own_servers(context: &Context) -> Part {
-    let own = all([
+pub(super) fn dedicated_servers(context: &Context) -> SettingsStrategy {
+    let settings = all([
         servers(context, ["read", "write"]),
         maybe(30, set("machines", one_of([2, 3]))),
     ]);
-    maybe(50, context.feature(Feature::Servers, own))
+    maybe(50, context.feature(Feature::Servers, settings))
 }
 
 /// Settings for the servers and the capacity of a namespace's own edge or upper caches.
-pub(super) fn own_cache(context: &Context) -> Part {
-    let own = servers(context, ["hit", "fill"]);
+pub(super) fn dedicated_cache(context: &Context) -> SettingsStrategy {
+    let settings = servers(context, ["hit", "fill"]);
     all([
-        maybe(50, context.feature(Feature::Servers, own)),
+        maybe(50, context.feature(Feature::Servers, settings)),
         maybe(
             50,
             context.feature(Feature::Capacity, set("capacity", capacity())),
@@ -45,21 +45,21 @@ pub(super) fn own_cache(context: &Context) -> Part {
 }
 
 /// A site that serves these two kinds of requests, if it has any settings.
-fn site(context: &Context, at: Part, requests: [&str; 2]) -> Part {
+fn site(context: &Context, at: SettingsStrategy, request_kinds: [&str; 2]) -> SettingsStrategy {
     let bandwidth = match context.clock {
         Clock::Seconds => "100kbit/s".into(),
         Clock::Coarse => one_of(["100Mbit/s", "10Mbit/s"]),
     };
     let settings = all([
-        context.feature(Feature::Servers, servers(context, requests)),
+        context.feature(Feature::Servers, servers(context, request_kinds)),
         context.feature(Feature::Bandwidth, set("bandwidth", bandwidth)),
         context.feature(Feature::Capacity, set("capacity", capacity())),
     ]);
-    settings.needing(set("at", at))
+    settings.with_prerequisites(set("at", at))
 }
 
-fn servers(context: &Context, requests: [&str; 2]) -> Part {
-    let (servers, service) = match context.clock {
+fn servers(context: &Context, request_kinds: [&str; 2]) -> SettingsStrategy {
+    let (concurrency, service) = match context.clock {
         Clock::Seconds => (one_of([1, 2, 3]), realistic_service()),
         // With many servers no request waits.
         Clock::Coarse => (
@@ -67,17 +67,17 @@ fn servers(context: &Context, requests: [&str; 2]) -> Part {
             context.delay(),
         ),
     };
-    let [reads, writes] = requests.map(|request| set(request, service.clone()));
+    let [reads, writes] = request_kinds.map(|request| set(request, service.clone()));
     let both = all([reads.clone(), writes.clone()]);
 
     all([
-        set("concurrency", servers),
+        set("concurrency", concurrency),
         set("service", one_of([reads, writes, both.clone(), both])),
         context.feature(Feature::BoundedQueues, set("queue", one_of([0, 2, 3]))),
     ])
 }
 
-fn realistic_service() -> Part {
+fn realistic_service() -> SettingsStrategy {
     one_of([
         one_of(["5ms", "10ms", "30ms"]),
         set("exponential.mean", one_of(["20ms", "90ms"])),
@@ -85,7 +85,7 @@ fn realistic_service() -> Part {
     ])
 }
 
-fn capacity() -> Part {
+fn capacity() -> SettingsStrategy {
     let eviction = one_of(EvictionSpec::ALL.map(EvictionSpec::name));
     all([
         one_of([set("entries", one_of([2, 3, 8])), set("bytes", "10kB")]),

@@ -18,15 +18,15 @@ fn check(input: Input) {
     let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
 
     let text = String::from_utf8_lossy(&input.to_bytes()).into_owned();
-    let (done, outcome) = mpsc::channel();
+    let (done_tx, done_rx) = mpsc::channel();
     thread::spawn(move || {
         if let Some(scenario) = check_load(&input, &[]) {
             check_run(&scenario, RUN_BUDGET);
         }
-        done.send(())
+        done_tx.send(())
     });
 
-    match outcome.recv_timeout(HANG_TIMEOUT) {
+    match done_rx.recv_timeout(HANG_TIMEOUT) {
         Ok(()) => {}
         Err(RecvTimeoutError::Disconnected) => panic!("this input fails:\n{text}"),
         Err(RecvTimeoutError::Timeout) => panic!("this input hangs:\n{text}"),
@@ -42,7 +42,7 @@ fn inputs_round_trip_through_bytes() {
 
 #[test]
 #[ignore = "slow"]
-fn the_corpus_passes_the_oracles() {
+fn corpus_passes_oracles() {
     for input in read_corpus() {
         check(input);
     }
@@ -50,8 +50,8 @@ fn the_corpus_passes_the_oracles() {
 
 #[test]
 #[ignore = "slow"]
-fn mutated_scenarios_pass_the_oracles() {
+fn mutated_scenarios_pass_oracles() {
     let corpus = read_corpus();
     let mutator = Mutator::new(&corpus);
-    for_each_seed(2_000, |rng| check(mutator.input(rng)));
+    for_each_seed(2_000, |rng| check(mutator.generate(rng)));
 }

@@ -2,10 +2,10 @@
 
 #![no_main]
 
-use edgelag_measure::{History, visibility};
+use edgelag_measure::{MeasuredHistory, visibility};
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
-    let Ok(history) = History::read(input) else {
+    let Ok(history) = MeasuredHistory::read(input) else {
         return;
     };
     let _ = visibility(&history);

@@ -2,14 +2,14 @@
 
 #![no_main]
 
-use edgelag_measure::{LocationAliases, MeasurementFile, Purpose, fragment, observations};
+use edgelag_measure::{LocationAliases, MeasurementFile, ReadPurpose, fragment, observations};
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
-    if let Ok(file) = MeasurementFile::read("FRA.log", input, Purpose::Validation) {
+    if let Ok(file) = MeasurementFile::read("FRA.log", input, ReadPurpose::Validation) {
         let _ = observations(vec![file], &LocationAliases::default());
     }
 
-    let file = MeasurementFile::read("FRA.log", input, Purpose::Calibration);
+    let file = MeasurementFile::read("FRA.log", input, ReadPurpose::Calibration);
     let Ok(fragment) = file.and_then(|file| fragment(vec![file], &LocationAliases::default()))
     else {
         return;

@@ -53,13 +53,13 @@ fn check_executions_agree(scenario: &Scenario) {
         let on_progress = |_| reports.fetch_add(1, Ordering::Relaxed) < MAX_REPORTS;
         run_trial(case, 0, execution, 1, &on_progress)
     };
-    if let Ok(mut direct) = run(Execution::Direct)
-        && let Ok(general) = run(Execution::General)
+    if let Ok(mut partitioned) = run(Execution::Partitioned)
+        && let Ok(sequential) = run(Execution::Sequential)
     {
         // Reads that are computed at once have fewer events.
-        direct.events = general.events;
+        partitioned.events = sequential.events;
         assert!(
-            direct.to_bytes() == general.to_bytes(),
+            partitioned.to_bytes() == sequential.to_bytes(),
             "the executions differ"
         );
     }

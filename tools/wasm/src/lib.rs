@@ -5,7 +5,7 @@
 use std::sync::{Mutex, PoisonError};
 
 static REQUEST: Mutex<Vec<u8>> = Mutex::new(Vec::new());
-static ANSWER: Mutex<Vec<u8>> = Mutex::new(Vec::new());
+static RESPONSE: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 
 /// Reserves memory for a request and returns its address.
 #[unsafe(no_mangle)]
@@ -19,15 +19,15 @@ pub extern "C" fn input(length: usize) -> *mut u8 {
 #[unsafe(no_mangle)]
 pub extern "C" fn answer() -> usize {
     let request = std::mem::take(&mut *REQUEST.lock().unwrap_or_else(PoisonError::into_inner));
-    let mut answer = ANSWER.lock().unwrap_or_else(PoisonError::into_inner);
-    *answer = edgelag_teach::playground::answer(&request);
+    let mut answer = RESPONSE.lock().unwrap_or_else(PoisonError::into_inner);
+    *answer = edgelag_teach::playground::handle_request(&request);
     answer.len()
 }
 
 /// The address of the answer.
 #[unsafe(no_mangle)]
 pub extern "C" fn output() -> *const u8 {
-    ANSWER
+    RESPONSE
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
         .as_ptr()

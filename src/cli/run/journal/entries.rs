@@ -8,21 +8,21 @@ use sha2::{Digest, Sha256};
 /// Marks the start of an entry. The digit is the version of the framing.
 const MARKER: [u8; 8] = *b"edgelag1";
 /// The size limit of an entry's content in bytes: a header with its files, or a trial.
-const MAX_BYTES: u64 = 1 << 30;
+const MAX_PAYLOAD_BYTES: u64 = 1 << 30;
 const CHECKSUM_BYTES: usize = 16;
 /// Bytes of marker, length and checksum.
 const FRAME_BYTES: u64 = (MARKER.len() + size_of::<u64>() + CHECKSUM_BYTES) as u64;
 
 /// The bytes of an entry with this content.
-pub(crate) fn frame(content: &[u8]) -> Vec<u8> {
-    let length = (content.len() as u64).to_le_bytes();
-    [&MARKER[..], &length, &checksum(length, content), content].concat()
+pub(crate) fn frame(payload: &[u8]) -> Vec<u8> {
+    let length = (payload.len() as u64).to_le_bytes();
+    [&MARKER[..], &length, &checksum(length, payload), payload].concat()
 }
 
-fn checksum(length: [u8; 8], content: &[u8]) -> [u8; CHECKSUM_BYTES] {
+fn checksum(length: [u8; 8], payload: &[u8]) -> [u8; CHECKSUM_BYTES] {
     let hash = Sha256::new()
         .chain_update(length)
-        .chain_update(content)
+        .chain_update(payload)
         .finalize();
     std::array::from_fn(|index| hash[index])
 }
@@ -31,13 +31,13 @@ fn checksum(length: [u8; 8], content: &[u8]) -> [u8; CHECKSUM_BYTES] {
 pub(crate) struct Entry {
     /// The offset of its marker.
     pub(crate) start: u64,
-    pub(crate) content: Vec<u8>,
+    pub(crate) payload: Vec<u8>,
 }
 
 impl Entry {
     /// The offset after its content.
     pub(crate) fn end(&self) -> u64 {
-        self.start + FRAME_BYTES + self.content.len() as u64
+        self.start + FRAME_BYTES + self.payload.len() as u64
     }
 }
 
@@ -85,16 +85,16 @@ impl<F: BufRead + Seek> EntryReader<F> {
         let length_bytes = self.read_array()?;
         let expected_checksum: [u8; CHECKSUM_BYTES] = self.read_array()?;
         let length = u64::from_le_bytes(length_bytes);
-        if marker != MARKER || length > remaining.min(MAX_BYTES) {
+        if marker != MARKER || length > remaining.min(MAX_PAYLOAD_BYTES) {
             return Ok(None);
         }
 
-        let mut content = vec![0; length as usize];
-        self.file.read_exact(&mut content)?;
-        if checksum(length_bytes, &content) != expected_checksum {
+        let mut payload = vec![0; length as usize];
+        self.file.read_exact(&mut payload)?;
+        if checksum(length_bytes, &payload) != expected_checksum {
             return Ok(None);
         }
-        Ok(Some(Entry { start, content }))
+        Ok(Some(Entry { start, payload }))
     }
 
     fn read_array<const N: usize>(&mut self) -> Result<[u8; N]> {

@@ -9,13 +9,13 @@ use serde::{Deserialize, Serialize};
 use edgelag_api::Edits;
 use edgelag_base::SourceFile;
 use edgelag_experiment::{CaseId, TrialId};
-use edgelag_scenario::{Scenario, Workloads, is_scenario_file};
+use edgelag_scenario::{Scenario, WorkloadPolicy, is_scenario_file};
 
 use crate::args::Shard;
 use crate::failure::CliError;
 use crate::input::{self, IoFailureFlag};
 use crate::output::display_path;
-use crate::source::{InputFile, Loaded, Request, Source};
+use crate::source::{InputFile, LoadRequest, LoadedScenario, ScenarioSource};
 
 /// Describes the run to which saved trials belong. It may come from a stranger.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -74,15 +74,15 @@ enum StoredContent {
 
 /// Where a header is read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum ReadOn {
+pub(crate) enum Portability {
     /// Where it was written, so large traces need no copy.
     ThisMachine,
     /// Anywhere: shards and tasks of executors.
-    OtherMachines,
+    AnyMachine,
 }
 
-/// The largest file that is copied for [`ReadOn::ThisMachine`], in bytes.
-const SMALL_FILE_BYTES: u64 = 1 << 20;
+/// The largest file that is copied for [`Portability::ThisMachine`], in bytes.
+const MAX_LOCAL_EMBED_BYTES: u64 = 1 << 20;
 
 impl JournalHeader {
     /// Whether a header from a file describes a possible run.
@@ -93,27 +93,27 @@ impl JournalHeader {
     /// Describes the cases of this scenario, which is that of the run or a step of its search.
     pub(crate) fn set_cases(&mut self, scenario: &Scenario, edits: &Edits) {
         self.edits.clone_from(edits);
-        self.cases = PlannedCase::all_of(scenario);
+        self.cases = PlannedCase::for_scenario(scenario);
     }
 
     /// What the cases are loaded from.
-    pub(crate) fn request(&self) -> Result<Request, CliError> {
+    pub(crate) fn request(&self) -> Result<LoadRequest, CliError> {
         let sources = self.texts.iter().map(StoredText::to_source);
-        Ok(Request {
+        Ok(LoadRequest {
             sources: sources.collect::<Result<_, _>>()?,
             edits: self.edits.clone(),
             // They were checked when the header was written.
-            workloads: Workloads::Any,
+            workloads: WorkloadPolicy::Any,
         })
     }
 
     /// Loads the cases again. `origin` names the header in errors.
-    pub(crate) fn load(&self, origin: &str) -> Result<Loaded, CliError> {
+    pub(crate) fn load(&self, origin: &str) -> Result<LoadedScenario, CliError> {
         let mut loaded = self.request()?.load()?;
         loaded.name.clone_from(&self.scenario);
 
-        let planned = PlannedCase::all_of(&loaded.scenario);
-        let loaded_ids = planned.iter().map(|case| case.id);
+        let planned_cases = PlannedCase::for_scenario(&loaded.scenario);
+        let loaded_ids = planned_cases.iter().map(|case| case.id);
         let saved_ids = self.cases.iter().map(|case| case.id);
         if !loaded_ids.eq(saved_ids) {
             return Err(CliError::user(format!(
@@ -127,22 +127,25 @@ impl JournalHeader {
 }
 
 impl PlannedCase {
-    fn all_of(scenario: &Scenario) -> Vec<PlannedCase> {
-        let mut planned = Vec::new();
+    fn for_scenario(scenario: &Scenario) -> Vec<PlannedCase> {
+        let mut planned_cases = Vec::new();
         for (id, case) in CaseId::all(scenario).into_iter().zip(&scenario.cases) {
             let max_trials = case.rounds.last();
-            planned.push(PlannedCase { id, max_trials });
+            planned_cases.push(PlannedCase { id, max_trials });
         }
-        planned
+        planned_cases
     }
 }
 
 impl StoredText {
     /// Stores a scenario that has been loaded, and so has opened its files.
-    pub(crate) fn new(source: &Source, read_on: ReadOn) -> Result<StoredText, CliError> {
+    pub(crate) fn new(
+        source: &ScenarioSource,
+        portability: Portability,
+    ) -> Result<StoredText, CliError> {
         let mut files = Vec::new();
         for file in source.opened_files() {
-            let content = StoredContent::new(&file, read_on);
+            let content = StoredContent::new(&file, portability);
             files.push(StoredFile {
                 content: content.map_err(|error| file.read_error(&error))?,
                 path: file.path.display().to_string(),
@@ -158,13 +161,13 @@ impl StoredText {
         })
     }
 
-    fn to_source(&self) -> Result<Source, CliError> {
+    fn to_source(&self) -> Result<ScenarioSource, CliError> {
         let files = self
             .files
             .iter()
             .map(StoredFile::open)
             .collect::<Result<_, _>>()?;
-        Ok(Source::with_files(
+        Ok(ScenarioSource::with_files(
             &self.name,
             &self.origin,
             self.bytes.clone(),
@@ -174,11 +177,11 @@ impl StoredText {
 }
 
 impl StoredContent {
-    fn new(file: &InputFile, read_on: ReadOn) -> std::io::Result<StoredContent> {
-        let copy = if read_on == ReadOn::OtherMachines || is_scenario_file(&file.name) {
+    fn new(file: &InputFile, portability: Portability) -> std::io::Result<StoredContent> {
+        let copy = if portability == Portability::AnyMachine || is_scenario_file(&file.name) {
             file.content.read_if_within_limit()?
         } else {
-            file.content.read_up_to(SMALL_FILE_BYTES)?
+            file.content.read_up_to(MAX_LOCAL_EMBED_BYTES)?
         };
         if let Some(bytes) = copy {
             return Ok(StoredContent::Copy(bytes));
@@ -197,8 +200,8 @@ impl StoredFile {
         let path = PathBuf::from(&self.path);
         let content = match &self.content {
             StoredContent::Copy(bytes) => bytes.clone().into(),
-            StoredContent::Hash(hash) => open_original(&path, hash).map_err(|problem| {
-                CliError::user(problem).with_help(
+            StoredContent::Hash(hash) => open_original(&path, hash).map_err(|message| {
+                CliError::user(message).with_help(
                     "the file is too large to be stored with the trials: use the machine that \
                      ran them, or copy it to this path",
                 )
@@ -208,16 +211,16 @@ impl StoredFile {
     }
 }
 
-fn open_original(path: &Path, expected: &[u8; 32]) -> Result<SourceFile, String> {
-    let shown = display_path(path);
+fn open_original(path: &Path, expected_hash: &[u8; 32]) -> Result<SourceFile, String> {
+    let path_text = display_path(path);
     let content = input::open_source(path, &IoFailureFlag::default())
-        .map_err(|reason| format!("cannot read {shown}: {reason}"))?;
+        .map_err(|reason| format!("cannot read {path_text}: {reason}"))?;
     let hash = content
         .sha256()
-        .map_err(|error| format!("cannot read {shown}: {error}"))?;
+        .map_err(|error| format!("cannot read {path_text}: {error}"))?;
 
-    if hash != *expected {
-        return Err(format!("{shown} has changed since the trials were run"));
+    if hash != *expected_hash {
+        return Err(format!("{path_text} has changed since the trials were run"));
     }
     Ok(content)
 }
@@ -226,27 +229,27 @@ fn open_original(path: &Path, expected: &[u8; 32]) -> Result<SourceFile, String>
 #[derive(Clone, Debug)]
 pub(crate) struct TrialIndex {
     cases: Vec<PlannedCase>,
-    case_with_id: BTreeMap<CaseId, usize>,
+    case_index_by_id: BTreeMap<CaseId, usize>,
     /// For each case, the number of trials of all cases before it.
-    earlier_trials: Vec<u64>,
+    trial_offsets: Vec<u64>,
     shard: Option<Shard>,
 }
 
 impl TrialIndex {
     pub(crate) fn new(header: &JournalHeader) -> TrialIndex {
-        let mut case_with_id = BTreeMap::new();
-        let mut earlier_trials = Vec::new();
+        let mut case_index_by_id = BTreeMap::new();
+        let mut trial_offsets = Vec::new();
         let mut trials = 0;
         for (index, case) in header.cases.iter().enumerate() {
-            case_with_id.insert(case.id, index);
-            earlier_trials.push(trials);
+            case_index_by_id.insert(case.id, index);
+            trial_offsets.push(trials);
             trials += u64::from(case.max_trials);
         }
 
         TrialIndex {
             cases: header.cases.clone(),
-            case_with_id,
-            earlier_trials,
+            case_index_by_id,
+            trial_offsets,
             shard: header.shard,
         }
     }
@@ -257,7 +260,7 @@ impl TrialIndex {
 
     /// The trial that a saved one is; `None` if it does not belong into the journal.
     pub(crate) fn find(&self, case: CaseId, trial: u32) -> Option<TrialId> {
-        let case = *self.case_with_id.get(&case)?;
+        let case = *self.case_index_by_id.get(&case)?;
         let id = TrialId { case, trial };
         self.contains(id).then_some(id)
     }
@@ -271,7 +274,7 @@ impl TrialIndex {
             return false;
         }
         self.shard
-            .is_none_or(|shard| self.shard_of(id) == shard.number)
+            .is_none_or(|shard| self.shard_for(id) == shard.number)
     }
 
     /// All trials that belong into the journal.
@@ -279,16 +282,16 @@ impl TrialIndex {
         self.cases
             .iter()
             .enumerate()
-            .flat_map(|(case, planned)| {
-                (0..planned.max_trials).map(move |trial| TrialId { case, trial })
+            .flat_map(|(case, planned_case)| {
+                (0..planned_case.max_trials).map(move |trial| TrialId { case, trial })
             })
             .filter(|&trial| self.contains(trial))
     }
 
     /// The number of a trial's shard, from 1. Trials are dealt out in turn over all cases.
-    pub(crate) fn shard_of(&self, id: TrialId) -> u32 {
+    pub(crate) fn shard_for(&self, id: TrialId) -> u32 {
         let shards = self.shard.map_or(1, |shard| shard.count);
-        let position = self.earlier_trials[id.case] + u64::from(id.trial);
+        let position = self.trial_offsets[id.case] + u64::from(id.trial);
         (position % u64::from(shards)) as u32 + 1
     }
 }

@@ -13,21 +13,21 @@ use edgelag_api::Edits;
 use edgelag_experiment::{CaseId, DecodedTrial, TrialId, decode, encode, matches_case};
 use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 
 use crate::failure::CliError;
-use crate::folder::{Directory, IfMissing, JOURNAL, PlainFile, UNFINISHED_JOURNAL};
 use crate::output::display_path;
+use crate::results_dir::{Directory, IfMissing, JOURNAL, PlainFile, UNFINISHED_JOURNAL};
 use entries::{EntryReader, frame};
 
 pub use header::JournalHeader;
 pub(crate) use header::StoredText;
-pub(super) use header::{ReadOn, TrialIndex};
+pub(super) use header::{Portability, TrialIndex};
 
 /// An open file of saved trials.
 #[derive(Debug)]
 pub(super) struct Journal {
-    folder: Directory,
+    dir: Directory,
     /// Locked while it is read, because all threads share its position.
     file: Mutex<PlainFile>,
     header: JournalHeader,
@@ -42,30 +42,30 @@ pub(super) struct Journal {
 #[derive(Debug)]
 pub(super) enum OpenedJournal {
     /// No file, or an empty one.
-    Nothing,
+    Missing,
     /// Another file, or a damaged one.
     Invalid,
-    Trials(Box<Journal>),
+    Valid(Box<Journal>),
 }
 
 impl Journal {
     /// Creates a new file and replaces an existing one.
-    pub(super) fn create(folder: &Directory, header: JournalHeader) -> io::Result<Journal> {
+    pub(super) fn create(dir: &Directory, header: JournalHeader) -> io::Result<Journal> {
         let entry = frame(&postcard::to_stdvec(&header).map_err(io::Error::other)?);
-        let mut file = folder.new_file(UNFINISHED_JOURNAL)?;
+        let mut file = dir.new_file(UNFINISHED_JOURNAL)?;
 
-        let written = file
+        let result = file
             .write_all(&entry)
             .and_then(|()| file.sync())
-            .and_then(|()| folder.rename(UNFINISHED_JOURNAL, JOURNAL));
-        if let Err(error) = written {
+            .and_then(|()| dir.rename(UNFINISHED_JOURNAL, JOURNAL));
+        if let Err(error) = result {
             // The file is incomplete; a failure to remove it has no consequences.
-            let _ = folder.remove(UNFINISHED_JOURNAL);
+            let _ = dir.remove(UNFINISHED_JOURNAL);
             return Err(error);
         }
 
         Ok(Journal {
-            folder: folder.clone(),
+            dir: dir.clone(),
             file: Mutex::new(file),
             index: TrialIndex::new(&header),
             header,
@@ -75,29 +75,29 @@ impl Journal {
     }
 
     /// Opens the journal of a folder to add trials.
-    pub(super) fn open_to_write(folder: &Directory) -> io::Result<OpenedJournal> {
-        Journal::from_file(folder, folder.file_in_place(JOURNAL, IfMissing::Fail))
+    pub(super) fn open_for_append(dir: &Directory) -> io::Result<OpenedJournal> {
+        Journal::from_file(dir, dir.file_in_place(JOURNAL, IfMissing::Fail))
     }
 
-    pub(super) fn open_to_read(folder: &Directory) -> io::Result<OpenedJournal> {
-        Journal::from_file(folder, folder.file(JOURNAL))
+    pub(super) fn open_read_only(dir: &Directory) -> io::Result<OpenedJournal> {
+        Journal::from_file(dir, dir.file(JOURNAL))
     }
 
-    fn from_file(folder: &Directory, opened: io::Result<PlainFile>) -> io::Result<OpenedJournal> {
-        let file = match opened {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(OpenedJournal::Nothing),
-            opened => opened?,
+    fn from_file(dir: &Directory, open_result: io::Result<PlainFile>) -> io::Result<OpenedJournal> {
+        let file = match open_result {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(OpenedJournal::Missing),
+            result => result?,
         };
         let length = file.as_file().metadata()?.len();
         if length == 0 {
-            return Ok(OpenedJournal::Nothing);
+            return Ok(OpenedJournal::Missing);
         }
 
         let mut reader = EntryReader::new(BufReader::new(file.as_file()), length);
         let Some(first) = reader.next_entry()?.filter(|entry| entry.start == 0) else {
             return Ok(OpenedJournal::Invalid);
         };
-        let header = postcard::from_bytes(&first.content).ok();
+        let header = postcard::from_bytes(&first.payload).ok();
         let Some(header) = header.filter(JournalHeader::is_valid) else {
             return Ok(OpenedJournal::Invalid);
         };
@@ -106,7 +106,7 @@ impl Journal {
         let mut offsets = BTreeMap::new();
         let mut end = first.end();
         while let Some(entry) = reader.next_entry()? {
-            if let Some(DecodedTrial { case, trial, .. }) = decode(&entry.content)
+            if let Some(DecodedTrial { case, trial, .. }) = decode(&entry.payload)
                 && (header.is_search || index.find(case, trial).is_some())
             {
                 offsets.insert((case, trial), entry.start);
@@ -115,8 +115,8 @@ impl Journal {
         }
         drop(reader);
 
-        Ok(OpenedJournal::Trials(Box::new(Journal {
-            folder: folder.clone(),
+        Ok(OpenedJournal::Valid(Box::new(Journal {
+            dir: dir.clone(),
             file: Mutex::new(file),
             header,
             index,
@@ -125,16 +125,16 @@ impl Journal {
         })))
     }
 
-    pub(super) fn folder(&self) -> &Path {
-        self.folder.path()
+    pub(super) fn dir(&self) -> &Path {
+        self.dir.path()
     }
 
     pub(super) fn path(&self) -> PathBuf {
-        self.folder().join(JOURNAL)
+        self.dir().join(JOURNAL)
     }
 
     pub(super) fn remove(&self) -> io::Result<()> {
-        self.folder.remove(JOURNAL)
+        self.dir.remove(JOURNAL)
     }
 
     pub(super) fn header(&self) -> &JournalHeader {
@@ -153,8 +153,8 @@ impl Journal {
 
     /// The saved trials of the current cases.
     pub(super) fn trials(&self) -> impl Iterator<Item = TrialId> {
-        let saved = self.offsets.keys();
-        saved.filter_map(|&(case, trial)| self.index.find(case, trial))
+        let keys = self.offsets.keys();
+        keys.filter_map(|&(case, trial)| self.index.find(case, trial))
     }
 
     fn key(&self, id: TrialId) -> (CaseId, u32) {
@@ -170,7 +170,7 @@ impl Journal {
     }
 
     /// Appends an entry of [`encode_entry`]. Overwrites an incomplete entry at the end.
-    pub(super) fn add(&mut self, trial: TrialId, entry: &[u8]) -> io::Result<()> {
+    pub(super) fn append(&mut self, trial: TrialId, entry: &[u8]) -> io::Result<()> {
         let file = self.file.get_mut().unwrap_or_else(PoisonError::into_inner);
         file.as_file().seek(SeekFrom::Start(self.end))?;
         file.write_all(entry)?;
@@ -187,12 +187,15 @@ impl Journal {
     }
 
     /// Reads a saved trial of this case.
-    pub(super) fn read(&self, id: TrialId, case: &Case) -> Result<Observations, CliError> {
-        let content = self.content_of(id)?;
-        let Some(DecodedTrial { observations, .. }) = content.and_then(|content| decode(&content))
+    pub(super) fn read(&self, id: TrialId, case: &Case) -> Result<TrialResult, CliError> {
+        let payload = self.read_payload(id)?;
+        let Some(DecodedTrial {
+            result: observations,
+            ..
+        }) = payload.and_then(|payload| decode(&payload))
         else {
-            let damage = io::Error::other("a saved trial is missing or damaged");
-            return Err(self.read_error(damage));
+            let error = io::Error::other("a saved trial is missing or damaged");
+            return Err(self.read_error(error));
         };
 
         // Its checksum is valid, so this is no damage.
@@ -208,19 +211,19 @@ impl Journal {
     }
 
     /// Reads an encoded trial; `None` if it is not saved, or no longer intact.
-    pub(super) fn content_of(&self, trial: TrialId) -> Result<Option<Vec<u8>>, CliError> {
+    pub(super) fn read_payload(&self, trial: TrialId) -> Result<Option<Vec<u8>>, CliError> {
         let Some(&offset) = self.offsets.get(&self.key(trial)) else {
             return Ok(None);
         };
-        self.content_at(offset)
+        self.read_payload_at(offset)
             .map_err(|error| self.read_error(error))
     }
 
-    fn content_at(&self, offset: u64) -> io::Result<Option<Vec<u8>>> {
+    fn read_payload_at(&self, offset: u64) -> io::Result<Option<Vec<u8>>> {
         let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let length = file.as_file().metadata()?.len();
         let entry = EntryReader::new(BufReader::new(file.as_file()), length).entry_at(offset)?;
-        Ok(entry.map(|entry| entry.content))
+        Ok(entry.map(|entry| entry.payload))
     }
 
     fn read_error(&self, error: io::Error) -> CliError {
@@ -229,37 +232,36 @@ impl Journal {
 }
 
 /// The error for a file with the name of a journal, but without a valid header.
-pub(super) fn invalid_journal(folder: &Directory, then: &str) -> CliError {
+pub(super) fn invalid_journal(dir: &Directory, next_step: &str) -> CliError {
     CliError::user(format!(
         "{} is damaged, or is not a file of saved trials",
-        display_path(&folder.path().join(JOURNAL))
+        display_path(&dir.path().join(JOURNAL))
     ))
-    .with_help(format!("move or delete it, {then}"))
+    .with_help(format!("move or delete it, {next_step}"))
 }
 
 /// Encodes a trial as an entry.
-pub(super) fn encode_entry(
-    index: &TrialIndex,
-    id: TrialId,
-    observations: &Observations,
-) -> Vec<u8> {
-    frame(&encode(index.case_id(id), id.trial, observations))
+pub(super) fn encode_entry(index: &TrialIndex, id: TrialId, result: &TrialResult) -> Vec<u8> {
+    frame(&encode(index.case_id(id), id.trial, result))
 }
 
 /// The complete entries among these bytes that are trials of the run.
-pub(super) fn trials_in(index: &TrialIndex, bytes: &[u8]) -> io::Result<Vec<(TrialId, Vec<u8>)>> {
+pub(super) fn parse_entries(
+    index: &TrialIndex,
+    bytes: &[u8],
+) -> io::Result<Vec<(TrialId, Vec<u8>)>> {
     let mut reader = EntryReader::new(Cursor::new(bytes), bytes.len() as u64);
     let mut trials = Vec::new();
     while let Some(entry) = reader.next_entry()? {
-        if let Some(trial) = identify(index, &entry.content) {
-            trials.push((trial, frame(&entry.content)));
+        if let Some(trial) = decode_trial_id(index, &entry.payload) {
+            trials.push((trial, frame(&entry.payload)));
         }
     }
     Ok(trials)
 }
 
 /// The trial that the content of an entry is; `None` if the run has no such trial.
-fn identify(index: &TrialIndex, content: &[u8]) -> Option<TrialId> {
-    let DecodedTrial { case, trial, .. } = decode(content)?;
+fn decode_trial_id(index: &TrialIndex, payload: &[u8]) -> Option<TrialId> {
+    let DecodedTrial { case, trial, .. } = decode(payload)?;
     index.find(case, trial)
 }

@@ -13,9 +13,9 @@ use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, Episode, Incident, IncidentKind, TimeGrid};
 use edgelag_model::faults::FaultEffect;
-use edgelag_model::replication::ExchangeKind;
+use edgelag_model::replication::ReplicaOpKind;
 use edgelag_sim::counters::HealthBin;
-use edgelag_stats::{Baseline, Counts, Estimate, jackknife_margin};
+use edgelag_stats::{Baseline, Counts, IntervalEstimate, jackknife_margin};
 
 use super::{into_batches, leave_out};
 use crate::trials::CaseTrials;
@@ -28,10 +28,10 @@ const RELATIVE_TOLERANCE: f64 = 0.1;
 const STANDARD_ERRORS: f64 = 4.0;
 
 /// Recovery is over once a signal has been normal for as long as it was elevated, plus this.
-const CONFIRMATION: Duration = Duration::from_secs(30);
+const CONFIRMATION_MARGIN: Duration = Duration::from_secs(30);
 
 /// Under a daily curve, older traffic is too different to serve as a baseline.
-const DAILY_BASELINE: Duration = Duration::from_secs(2 * 3_600);
+const DAILY_BASELINE_WINDOW: Duration = Duration::from_secs(2 * 3_600);
 
 /// Bounds the work for scenarios with thousands of bursts.
 const MAX_BASELINE_BINS: usize = 512;
@@ -52,7 +52,7 @@ pub(crate) struct Aftermath {
 pub(crate) struct Recovery {
     /// The recovery time in seconds. If the calm ended first, the value is infinite and the
     /// interval starts at the length of that calm.
-    pub(crate) time: Estimate,
+    pub(crate) time: IntervalEstimate,
     /// When errors were back at their baseline, unless the calm ended first.
     pub(crate) errors_end: Option<Time>,
 }
@@ -68,7 +68,7 @@ impl Recovery {
 }
 
 /// Analyzes each episode of `grid`, in order.
-pub(super) fn aftermaths(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath> {
+pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath> {
     let case = trials.case;
     let Some(first) = grid.episodes().first() else {
         return Vec::new();
@@ -83,37 +83,37 @@ pub(super) fn aftermaths(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath>
 
     let peaks = names_where(&incidents, IncidentKind::is_peak);
 
-    let mut steady: Vec<usize> = grid.bins_in(case.warmup..first.active.start).collect();
+    let mut steady_bins: Vec<usize> = grid.bins_in(case.warmup..first.active.start).collect();
     let mut aftermaths: Vec<Aftermath> = Vec::new();
     for overlapping in grid
         .episodes()
         .split_inclusive(|episode| !episode.is_nested())
     {
-        forget_old_bins(&mut steady, case, grid);
+        trim_baseline(&mut steady_bins, case, grid);
         let last = &overlapping[overlapping.len() - 1];
-        let final_state = end_state(case, grid, last);
+        let final_state = end_state_bins(case, grid, last);
 
         for episode in overlapping {
             let scan = Scan {
                 grid,
                 episode,
-                baseline: if steady.is_empty() {
+                baseline: if steady_bins.is_empty() {
                     &final_state
                 } else {
-                    &steady
+                    &steady_bins
                 },
-                end_state: &end_state(case, grid, episode),
+                end_state: &end_state_bins(case, grid, episode),
                 may_fail_over: !episode.ended.is_disjoint(&faults),
                 is_two_sided: false,
-                max_rise: if recovers_with_ongoing(episode, &peaks) {
+                max_rise: if is_recovery_deferred(episode, &peaks) {
                     f64::INFINITY
                 } else {
-                    case.highest_factor()
+                    case.max_peak_factor()
                 },
             };
-            let mut aftermath = scan.aftermath(&signals, trials, steady.clone());
+            let mut aftermath = scan.aftermath(&signals, trials, steady_bins.clone());
             if let Some(next) = grid.episodes().get(aftermaths.len() + 1)
-                && !recovers_with_ongoing(episode, &peaks)
+                && !is_recovery_deferred(episode, &peaks)
             {
                 scan.continue_through(next, &mut aftermath, &signals, trials);
             }
@@ -121,10 +121,10 @@ pub(super) fn aftermaths(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath>
         }
 
         if last.has_permanent_fault {
-            steady.clear();
+            steady_bins.clear();
         }
-        let settled = last.active.end + aftermaths[aftermaths.len() - 1].settling_time;
-        steady.extend(grid.bins_in(settled..last.calm_until));
+        let settled_at = last.active.end + aftermaths[aftermaths.len() - 1].settling_time;
+        steady_bins.extend(grid.bins_in(settled_at..last.calm_until));
     }
 
     finish_interrupted_recoveries(&mut aftermaths, grid.episodes(), &peaks);
@@ -151,7 +151,7 @@ fn extend_recoveries(
     let aftermath = &mut aftermaths[position_at(overlap.times.start)];
     let last = &episodes[position_at(overlap.times.end)];
 
-    let end_state = &end_state(trials.case, grid, last);
+    let end_state = &end_state_bins(trials.case, grid, last);
     let scan = Scan {
         grid,
         episode: last,
@@ -163,7 +163,7 @@ fn extend_recoveries(
         end_state,
         may_fail_over: true,
         is_two_sided: false,
-        max_rise: trials.case.highest_factor(),
+        max_rise: trials.case.max_peak_factor(),
     };
     for (recovery, signals) in aftermath.recoveries.iter_mut().zip(signals) {
         overlap.extend_recovery(&mut recovery.time, scan, signals, trials);
@@ -181,7 +181,7 @@ fn names_where(incidents: &[Incident], has_kind: fn(IncidentKind) -> bool) -> BT
 /// Returns true if damage that remains in the calm is blamed on the ongoing incidents, so that
 /// recovery starts when they end. Peaks don't excuse a fault or a cold start, because a system has
 /// to recover from those under whatever traffic it gets.
-fn recovers_with_ongoing(episode: &Episode, peaks: &BTreeSet<String>) -> bool {
+fn is_recovery_deferred(episode: &Episode, peaks: &BTreeSet<String>) -> bool {
     episode.is_nested() && (!episode.ongoing.is_subset(peaks) || episode.ended.is_subset(peaks))
 }
 
@@ -197,21 +197,21 @@ fn finish_interrupted_recoveries(
             continue;
         }
 
-        let delay = if recovers_with_ongoing(episode, peaks) {
+        let delay = if is_recovery_deferred(episode, peaks) {
             0.0
         } else {
             next.active.end.since(episode.active.end).as_secs_f64()
         };
 
         let (earlier, later) = aftermaths.split_at_mut(position + 1);
-        for (own, resumed) in earlier[position]
+        for (recovery, next_recovery) in earlier[position]
             .recoveries
             .iter_mut()
             .zip(&later[0].recoveries)
         {
-            if own.time.value.is_infinite() {
-                own.time.value = resumed.time.value + delay;
-                own.time.interval = resumed
+            if recovery.time.value.is_infinite() {
+                recovery.time.value = next_recovery.time.value + delay;
+                recovery.time.interval = next_recovery
                     .time
                     .interval
                     .map(|(low, high)| (low + delay, high + delay));
@@ -224,11 +224,11 @@ fn finish_interrupted_recoveries(
 ///
 /// Caches that fill together expire in waves, so the bins span a whole number of TTLs where the
 /// second half of the calm has room for that.
-fn end_state(case: &Case, grid: &TimeGrid, episode: &Episode) -> Vec<usize> {
+fn end_state_bins(case: &Case, grid: &TimeGrid, episode: &Episode) -> Vec<usize> {
     let half = episode.calm_until.since(episode.active.end).half();
     let tiers = case
         .namespace_indices()
-        .filter(|&index| !is_bystander(case, index))
+        .filter(|&index| !is_isolated(case, index))
         .flat_map(|index| Tier::ALL.map(|tier| case.namespaces[index].tier(tier)));
     let ttl = tiers
         .flatten()
@@ -256,12 +256,12 @@ fn bins_before(grid: &TimeGrid, end: Time, length: Duration) -> Range<usize> {
     grid.bin_at(start)..grid.bins_in(start..end).end
 }
 
-fn forget_old_bins(bins: &mut Vec<usize>, case: &Case, grid: &TimeGrid) {
+fn trim_baseline(bins: &mut Vec<usize>, case: &Case, grid: &TimeGrid) {
     bins.drain(..bins.len().saturating_sub(MAX_BASELINE_BINS));
     if let Some(&last) = bins.last()
         && case.has_daily_curve()
     {
-        let oldest = grid.bin_times(last).end.earlier_by(DAILY_BASELINE);
+        let oldest = grid.bin_times(last).end.earlier_by(DAILY_BASELINE_WINDOW);
         bins.retain(|&bin| grid.bin_times(bin).end > oldest);
     }
 }
@@ -303,7 +303,7 @@ fn allowed_excess(baseline: Baseline, exposure: f64) -> f64 {
 }
 
 /// Returns true if no incident can reach a namespace, directly or through something that it shares.
-fn is_bystander(case: &Case, index: NamespaceIx) -> bool {
+fn is_isolated(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     if case.faults.is_empty() || is_hit_by_fault(case, index) {
         return false;
@@ -321,7 +321,7 @@ fn is_bystander(case: &Case, index: NamespaceIx) -> bool {
     let follows_others = namespace.change_stream.is_some()
         || case
             .clients(index)
-            .any(|clients| clients.step.is_some() || clients.fills_misses_of.is_some());
+            .any(|clients| clients.step.is_some() || clients.fills_misses_for.is_some());
 
     has_only_faults && !may_share_resources && !follows_others
 }
@@ -333,7 +333,7 @@ fn is_hit_by_fault(case: &Case, index: NamespaceIx) -> bool {
     // A quorum's coordinator can be in a location without clients or replicas.
     let routes = namespace
         .policy
-        .possible_routes(ExchangeKind::Write, placement.at[0], placement);
+        .possible_routes(ReplicaOpKind::Write, placement.at[0], placement);
     let coordinators = routes.iter().map(|possible| possible.route.coordinator());
     let used: Vec<_> = case.locations_used_by(index).chain(coordinators).collect();
 
@@ -357,18 +357,18 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
     const MISS_FLOOR: f64 = 1e-3;
 
     let case = trials.case;
-    let tallies = trials.namespace_tallies(index.index());
+    let trial_counters = trials.namespace_counters(index.index());
     let health = into_batches(
-        tallies
+        trial_counters
             .iter()
-            .filter_map(|tally| Some(&tally.health.as_ref()?.bins)),
+            .filter_map(|counters| Some(&counters.health.as_ref()?.bins)),
     );
 
     // Noise in a bystander must not shift the phases of the namespaces that an incident does hit.
-    let is_bystander = is_bystander(case, index);
+    let is_isolated = is_isolated(case, index);
     let request_signal = |floor, fraction: fn(&HealthBin) -> (u64, u64)| {
         let counts = |(events, requests)| Counts {
-            events: if is_bystander { 0.0 } else { events as f64 },
+            events: if is_isolated { 0.0 } else { events as f64 },
             exposure: requests as f64,
         };
         Signal {
@@ -377,7 +377,7 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
                 .map(|bins| bins.iter().map(fraction).map(counts).collect())
                 .collect(),
             floor,
-            weight: case.typical_weights(index).without_gaps().of_read(),
+            weight: case.typical_weights(index).without_gaps().read_weight(),
             follows_leader: false,
             is_backlog: false,
         }
@@ -394,12 +394,17 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
         request_signal(MISS_FLOOR, |bin| (bin.origin_requests, bin.reads)),
         // A store that acts as a look-aside cache reports its misses as not found.
         request_signal(MISS_FLOOR, |bin| (bin.not_found, bin.reads)),
-        backlog(trials, grid, index, health.len()),
+        backlog_signal(trials, grid, index, health.len()),
     ]
 }
 
 /// Sums the queues of a namespace's stations, because a failover moves load between them.
-fn backlog(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx, batch_count: usize) -> Signal {
+fn backlog_signal(
+    trials: &CaseTrials,
+    grid: &TimeGrid,
+    index: NamespaceIx,
+    batch_count: usize,
+) -> Signal {
     let case = trials.case;
     let mut batches: Vec<Vec<Counts>> = Vec::new();
     for batch in 0..batch_count {
@@ -417,9 +422,9 @@ fn backlog(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx, batch_count
     {
         let loads = into_batches(
             trials
-                .station_tallies(station)
+                .station_counters(station)
                 .into_iter()
-                .map(|tally| &tally.bins),
+                .map(|counters| &counters.bins),
         );
         let machines = f64::from(case.stations[station].sharding.machines);
         for (counts, load) in batches.iter_mut().flatten().zip(loads.iter().flatten()) {
@@ -458,7 +463,7 @@ impl Scan<'_> {
         self,
         signals: &[Vec<Signal>],
         trials: &CaseTrials,
-        steady: Vec<usize>,
+        steady_bins: Vec<usize>,
     ) -> Aftermath {
         // A step change leads to a new steady state, which a signal can approach from below.
         let mut settling = self;
@@ -468,9 +473,9 @@ impl Scan<'_> {
         }
 
         Aftermath {
-            baseline: steady,
-            settling_time: settling.slowest(signals.iter().flatten(), None),
-            error_time: settling.slowest(
+            baseline: steady_bins,
+            settling_time: settling.max_time_to_baseline(signals.iter().flatten(), None),
+            error_time: settling.max_time_to_baseline(
                 signals
                     .iter()
                     .map(|signals| &signals[0])
@@ -499,7 +504,7 @@ impl Scan<'_> {
                 ongoing: next.ongoing.clone(),
                 ..self.episode.clone()
             },
-            end_state: &end_state(trials.case, self.grid, next),
+            end_state: &end_state_bins(trials.case, self.grid, next),
             ..self
         };
         for (recovery, signals) in aftermath.recoveries.iter_mut().zip(signals) {
@@ -518,9 +523,9 @@ impl Scan<'_> {
         let is_explained = signal.is_backlog
             || latest.rate()
                 <= self.max_rise * ((1.0 + RELATIVE_TOLERANCE) * baseline.rate() + signal.floor);
-        let may_stay = (self.episode.is_nested() && is_explained)
+        let may_stay_elevated = (self.episode.is_nested() && is_explained)
             || (signal.follows_leader && self.may_fail_over);
-        if may_stay && latest.rate() > baseline.rate() {
+        if may_stay_elevated && latest.rate() > baseline.rate() {
             latest
         } else {
             baseline
@@ -531,22 +536,22 @@ impl Scan<'_> {
         let errors_end = self.errors_end(&signals[0]);
         let time = match errors_end {
             Some(_) => self.recovery_time(signals, trials),
-            None => self.unfinished(trials),
+            None => self.censored_recovery_time(trials),
         };
         Recovery { time, errors_end }
     }
 
-    fn recovery_time(self, signals: &[Signal], trials: &CaseTrials) -> Estimate {
-        let elapsed = self.slowest(signals.iter(), None);
+    fn recovery_time(self, signals: &[Signal], trials: &CaseTrials) -> IntervalEstimate {
+        let elapsed = self.max_time_to_baseline(signals.iter(), None);
         if elapsed == Duration::MAX {
-            return self.unfinished(trials);
+            return self.censored_recovery_time(trials);
         }
 
         let start = self.episode.active.end;
         let calm = self.episode.calm_until.since(start);
         let replicates: Vec<f64> = (0..signals[0].batches.len())
             .map(|omitted| {
-                self.slowest(signals.iter(), Some(omitted))
+                self.max_time_to_baseline(signals.iter(), Some(omitted))
                     .min(calm)
                     .as_secs_f64()
             })
@@ -559,16 +564,17 @@ impl Scan<'_> {
             jackknife_margin(&replicates, trials.analyses).map(|margin| margin + resolution);
 
         let count = trials.trials.len();
-        let mut time = Estimate::without_interval(elapsed.as_secs_f64(), count, count as u64);
+        let mut time =
+            IntervalEstimate::without_interval(elapsed.as_secs_f64(), count, count as u64);
         time.interval = margin.map(|margin| ((time.value - margin).max(0.0), time.value + margin));
         time
     }
 
     /// Returns the time of a recovery that outlasts the calm.
-    fn unfinished(self, trials: &CaseTrials) -> Estimate {
+    fn censored_recovery_time(self, trials: &CaseTrials) -> IntervalEstimate {
         let calm = self.episode.calm_until.since(self.episode.active.end);
         let count = trials.trials.len();
-        let mut time = Estimate::without_interval(f64::INFINITY, count, count as u64);
+        let mut time = IntervalEstimate::without_interval(f64::INFINITY, count, count as u64);
         time.interval = Some((calm.as_secs_f64(), f64::INFINITY));
         time
     }
@@ -588,7 +594,7 @@ impl Scan<'_> {
         (baseline.excess(latest) < limit).then_some(self.episode.calm_until)
     }
 
-    fn slowest<'s>(
+    fn max_time_to_baseline<'s>(
         self,
         signals: impl Iterator<Item = &'s Signal>,
         omitted: Option<usize>,
@@ -627,7 +633,7 @@ impl Scan<'_> {
             let elapsed = self.grid.bin_times(bin).end.since(calm.start);
             if score > peak {
                 (peak, peak_time) = (score, elapsed);
-            } else if elapsed > peak_time + peak_time + CONFIRMATION {
+            } else if elapsed > peak_time + peak_time + CONFIRMATION_MARGIN {
                 break;
             }
         }

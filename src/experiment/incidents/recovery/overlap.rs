@@ -11,13 +11,13 @@ use std::ops::Range;
 
 use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Episode, Incident};
-use edgelag_stats::{Counts, Estimate};
+use edgelag_stats::{Counts, IntervalEstimate};
 
 use super::{Scan, Signal, allowed_excess};
 use crate::trials::CaseTrials;
 
 /// Damage that stops this soon after a fault ends was caused by that fault.
-const PROMPT: Duration = Duration::from_secs(5);
+const ATTRIBUTION_WINDOW: Duration = Duration::from_secs(5);
 
 /// The time from the end of an incident until the faults that outlast it have ended.
 pub(super) struct Overlap {
@@ -62,37 +62,41 @@ impl Overlap {
     /// `last` scans the calm after those faults.
     pub(super) fn extend_recovery(
         &self,
-        time: &mut Estimate,
-        last: Scan,
+        time: &mut IntervalEstimate,
+        last_scan: Scan,
         signals: &[Signal],
         trials: &CaseTrials,
     ) {
         let calm_until = |end: Time| Episode {
             active: self.times.start..self.times.start,
             calm_until: end,
-            ..last.episode.clone()
+            ..last_scan.episode.clone()
         };
-        let whole = calm_until(last.episode.calm_until);
+        let whole = calm_until(last_scan.episode.calm_until);
         let undisturbed = calm_until(self.next_start.min(self.times.end));
-        let [whole, undisturbed] = [&whole, &undisturbed].map(|episode| Scan { episode, ..last });
+        let [whole, undisturbed] = [&whole, &undisturbed].map(|episode| Scan {
+            episode,
+            ..last_scan
+        });
 
         let is_worsening = signals
             .iter()
-            .any(|signal| self.trend(signal, last, self.times.end) == Trend::Rising);
+            .any(|signal| self.trend(signal, last_scan, self.times.end) == Trend::Rising);
         for signal in signals {
             let is_undisturbed = undisturbed.time_to_baseline(signal, None) < Duration::MAX;
             let scan = if is_undisturbed { undisturbed } else { whole };
-            let from_own_end = scan.recovery_time(std::slice::from_ref(signal), trials);
-            let damage_end = self.times.start + scan.time_to_baseline(signal, None);
+            let signal_recovery = scan.recovery_time(std::slice::from_ref(signal), trials);
+            let recovered_at = self.times.start + scan.time_to_baseline(signal, None);
 
             let is_leftover = (is_undisturbed && !self.has_new_fault)
-                || self.trend(signal, last, damage_end.min(self.times.end)) == Trend::Falling;
-            let is_explained = damage_end + PROMPT >= self.times.end
-                && (is_worsening || damage_end <= self.times.end + PROMPT);
+                || self.trend(signal, last_scan, recovered_at.min(self.times.end))
+                    == Trend::Falling;
+            let is_explained = recovered_at + ATTRIBUTION_WINDOW >= self.times.end
+                && (is_worsening || recovered_at <= self.times.end + ATTRIBUTION_WINDOW);
             if is_leftover {
-                keep_longer(time, from_own_end);
+                keep_longer(time, signal_recovery);
             } else if !is_explained {
-                cover(time, from_own_end);
+                raise_upper_bound(time, signal_recovery);
             }
         }
     }
@@ -129,15 +133,15 @@ enum Trend {
     Rising,
 }
 
-fn keep_longer(time: &mut Estimate, mut other: Estimate) {
+fn keep_longer(time: &mut IntervalEstimate, mut other: IntervalEstimate) {
     if other.value > time.value {
         std::mem::swap(time, &mut other);
     }
-    cover(time, other);
+    raise_upper_bound(time, other);
 }
 
 /// Raises the upper confidence bound of `time` to that of `other`.
-fn cover(time: &mut Estimate, other: Estimate) {
+fn raise_upper_bound(time: &mut IntervalEstimate, other: IntervalEstimate) {
     if let (Some((_, high)), Some((_, other_high))) = (&mut time.interval, other.interval) {
         *high = high.max(other_high);
     }

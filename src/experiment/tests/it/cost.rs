@@ -13,8 +13,8 @@ use edgelag_model::price::{CostItem, ItemPrice, PriceSpec};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::Scenario;
 use edgelag_sim::Execution;
-use edgelag_test_support::fixtures::cost::{LISTED, in_step};
-use edgelag_test_support::generator::{Sample, Scenarios};
+use edgelag_test_support::fixtures::cost::{LISTED, fixed_rate_workload};
+use edgelag_test_support::generator::{GeneratedScenario, Scenarios};
 use edgelag_test_support::lab::{FindByName, all_rows, load, load_with};
 
 fn run(scenario: &Scenario, execution: Execution) -> Vec<CaseTrials<'_>> {
@@ -25,14 +25,14 @@ fn summary(scenario: &Scenario, execution: Execution) -> Summary {
     experiment::summarize(&run(scenario, execution))
 }
 
-fn cost(summary: &Summary, namespace: &str, part: &str) -> f64 {
-    let found = summary.find(namespace, part, "cost", "per_month");
-    found
-        .unwrap_or_else(|| panic!("{namespace} has no {part}"))
+fn cost(summary: &Summary, namespace: &str, item: &str) -> f64 {
+    let estimate = summary.find(namespace, item, "cost", "per_month");
+    estimate
+        .unwrap_or_else(|| panic!("{namespace} has no {item}"))
         .value
 }
 
-const OWN: &str = indoc! {"
+const CUSTOM_PRICED: &str = indoc! {"
     [namespace.own]
     keys = { count = 3_000, size.constant = '1MB' }
     replicas = ['here', 'there', 'yonder']
@@ -55,11 +55,11 @@ const OWN: &str = indoc! {"
 /// transfers 1 MB twice: 25,920 GB. Its requests have units of 300 kB, so each read is four. Three
 /// replicas store 9 GB and are billed for 7.776 million writes.
 #[test]
-fn costs_match_a_calculation_by_hand() {
-    let scenario = load(&in_step(&format!("{LISTED}{OWN}")));
-    for execution in [Execution::General, Execution::Direct] {
+fn costs_match_hand_calculation() {
+    let scenario = load(&fixed_rate_workload(&format!("{LISTED}{CUSTOM_PRICED}")));
+    for execution in [Execution::Sequential, Execution::Partitioned] {
         let summary = summary(&scenario, execution);
-        for (namespace, part, expected) in [
+        for (namespace, item, expected) in [
             ("listed", "reads", 7.96),
             ("listed", "writes", 7.96),
             ("listed", "deletes", 0.0),
@@ -77,24 +77,24 @@ fn costs_match_a_calculation_by_hand() {
             ("*", "reads", 16.328),
             ("*", "*", 2_647.236),
         ] {
-            let found = cost(&summary, namespace, part);
+            let actual = cost(&summary, namespace, item);
             assert!(
-                (found - expected).abs() < 1e-9 * expected.max(1.0),
-                "{namespace} {part}: {found}"
+                (actual - expected).abs() < 1e-9 * expected.max(1.0),
+                "{namespace} {item}: {actual}"
             );
         }
 
-        let whole = summary
+        let total = summary
             .find("*", "*", "cost", "per_month")
             .expect("it is there");
-        assert_eq!(whole.interval, Some((whole.value, whole.value)));
-        assert_eq!(whole.trials, 3);
+        assert_eq!(total.interval, Some((total.value, total.value)));
+        assert_eq!(total.trials, 3);
     }
 }
 
 /// The results for values of this size behind a cache of 1 MB.
-fn with_sizes(size: &str) -> Summary {
-    let own = OWN
+fn run_with_value_size(size: &str) -> Summary {
+    let namespace = CUSTOM_PRICED
         .replace("size.constant = '1MB'", size)
         .replace("visibility =", "cache.edge.ttl = '10s'\nvisibility =");
     let site = indoc! {"
@@ -104,28 +104,28 @@ fn with_sizes(size: &str) -> Summary {
         service.read = '1ms'
         capacity.bytes = '1MB'
     "};
-    let scenario = load(&in_step(&format!("{own}{site}")));
-    summary(&scenario, Execution::General)
+    let scenario = load(&fixed_rate_workload(&format!("{namespace}{site}")));
+    summary(&scenario, Execution::Sequential)
 }
 
 /// By hand: a value of 10^9 GB never fits into the cache, so the 10,000 reads of a trial fetch
 /// 10^13 GB, and a month has 2,592 times as much. Three replicas store 3,000 such values each. Of
 /// the Pareto sizes, one in 42 has the greatest size, which is 1.8 · 10^10 GB.
 #[test]
-fn sums_of_huge_sizes_do_not_overflow() {
-    let constant = with_sizes("size.constant = '1000000000GB'");
-    for (part, expected) in [
+fn huge_byte_totals_do_not_overflow() {
+    let constant = run_with_value_size("size.constant = '1000000000GB'");
+    for (item, expected) in [
         ("origin_bytes", 2_592e13 * 0.01),
         ("egress", 2_592e13 * 0.09),
         ("storage", 9e12 * 0.02),
     ] {
-        let found = cost(&constant, "own", part);
-        assert!((found / expected - 1.0).abs() < 1e-3, "{part}: {found}");
+        let actual = cost(&constant, "own", item);
+        assert!((actual / expected - 1.0).abs() < 1e-3, "{item}: {actual}");
     }
 
-    let pareto = with_sizes("size.pareto = { shape = 0.1, min = '1kB' }");
-    let found = cost(&pareto, "own", "storage");
-    assert!(found > 10.0 * 1.8e10 * 3.0 * 0.02, "{found}");
+    let pareto = run_with_value_size("size.pareto = { shape = 0.1, min = '1kB' }");
+    let actual = cost(&pareto, "own", "storage");
+    assert!(actual > 10.0 * 1.8e10 * 3.0 * 0.02, "{actual}");
 }
 
 /// Hits count as egress too: eleven reads of 1 MB per second are 11 GB in 1,000 s, and 2,592 times
@@ -137,13 +137,13 @@ fn hits_count_as_egress_once() {
         "cache.edge.ttl = '10h'\nprice.egress = { each_gb = 1 }",
     );
     let scenario = load_with(
-        &in_step(&cached.replace("listed", "own")),
+        &fixed_rate_workload(&cached.replace("listed", "own")),
         &["client.own-writers.mix={ read = 1 }".to_owned()],
     );
 
-    for execution in [Execution::General, Execution::Direct] {
-        let found = cost(&summary(&scenario, execution), "own", "egress");
-        assert!((found - 11.0 * 2_592.0).abs() < 1e-6, "{found}");
+    for execution in [Execution::Sequential, Execution::Partitioned] {
+        let actual = cost(&summary(&scenario, execution), "own", "egress");
+        assert!((actual - 11.0 * 2_592.0).abs() < 1e-6, "{actual}");
     }
 }
 
@@ -151,7 +151,7 @@ fn hits_count_as_egress_once() {
 /// 1,200 s, and 2,160 times as many in a month.
 #[test]
 fn rejected_writes_cost_nothing() {
-    let refused = LISTED
+    let rate_limited = LISTED
         .replace(
             "price.list = 'workers-kv-paid'",
             "price.writes = { each_million = 1_000_000 }",
@@ -164,59 +164,62 @@ fn rejected_writes_cost_nothing() {
         "client.own-writers.arrivals.every='400ms'",
     ]
     .map(str::to_owned);
-    let scenario = load_with(&in_step(&refused.replace("listed", "own")), &settings);
-    let found = cost(&summary(&scenario, Execution::General), "own", "writes");
-    assert!((found - 1_000.0 * 2_160.0).abs() < 1e-6, "{found}");
+    let scenario = load_with(
+        &fixed_rate_workload(&rate_limited.replace("listed", "own")),
+        &settings,
+    );
+    let actual = cost(&summary(&scenario, Execution::Sequential), "own", "writes");
+    assert!((actual - 1_000.0 * 2_160.0).abs() < 1e-6, "{actual}");
 }
 
 /// With operations at regular intervals, half the duration gives the same monthly cost.
 #[test]
-fn monthly_cost_does_not_depend_on_the_duration() {
-    let text = in_step(LISTED);
+fn monthly_cost_is_independent_of_duration() {
+    let text = fixed_rate_workload(LISTED);
     for duration in ["510s", "1010s", "2010s"] {
         let scenario = load_with(&text, &[format!("duration='{duration}'")]);
-        let found = cost(&summary(&scenario, Execution::Direct), "listed", "*");
-        assert!((found - 16.92).abs() < 1e-9, "{duration}: {found}");
+        let actual = cost(&summary(&scenario, Execution::Partitioned), "listed", "*");
+        assert!((actual - 16.92).abs() < 1e-9, "{duration}: {actual}");
     }
 }
 
 /// Student's interval of five costs, each calculated by hand from the reads of a trial; t(4, 0.975)
 /// = 2.776445 (any table).
 #[test]
-fn the_interval_follows_from_the_costs_of_trials() {
-    let text = in_step(LISTED);
+fn cost_interval_matches_per_trial_costs() {
+    let text = fixed_rate_workload(LISTED);
     let settings = [
         "trials=5",
         "client.listed-readers.arrivals={ poisson = '40/s' }",
     ]
     .map(str::to_owned);
     let scenario = load_with(&text, &settings);
-    let outcomes = run(&scenario, Execution::Direct);
+    let trials = run(&scenario, Execution::Partitioned);
 
     let mut costs = Vec::new();
-    for trial in &outcomes[0].trials {
+    for trial in &trials[0].trials {
         let reads = trial.namespaces[0].all.op(OpKind::Read).checked.reads;
-        let reads_of_a_month = reads as f64 * 2_592.0;
-        costs.push((reads_of_a_month - 10e6) * 0.5e-6);
+        let monthly_reads = reads as f64 * 2_592.0;
+        costs.push((monthly_reads - 10e6) * 0.5e-6);
     }
     let mean = costs.iter().sum::<f64>() / 5.0;
-    let deviation = (costs.iter().map(|cost| (cost - mean).powi(2)).sum::<f64>() / 4.0).sqrt();
-    let half = 2.776_445 * deviation / 5f64.sqrt();
+    let std_dev = (costs.iter().map(|cost| (cost - mean).powi(2)).sum::<f64>() / 4.0).sqrt();
+    let half_width = 2.776_445 * std_dev / 5f64.sqrt();
 
-    let summary = experiment::summarize(&outcomes);
-    let found = summary
+    let summary = experiment::summarize(&trials);
+    let estimate = summary
         .find("listed", "reads", "cost", "per_month")
         .expect("it is there");
-    let (lo, hi) = found.interval.expect("five trials have one");
+    let (lo, hi) = estimate.interval.expect("five trials have one");
 
     assert!(
-        (found.value - mean).abs() < 1e-9,
+        (estimate.value - mean).abs() < 1e-9,
         "{} for {mean}",
-        found.value
+        estimate.value
     );
     assert!(
-        (lo - (mean - half)).abs() < 1e-5 && (hi - (mean + half)).abs() < 1e-5,
-        "{lo} to {hi} for ± {half}"
+        (lo - (mean - half_width)).abs() < 1e-5 && (hi - (mean + half_width)).abs() < 1e-5,
+        "{lo} to {hi} for ± {half_width}"
     );
 }
 
@@ -226,25 +229,25 @@ fn cost_increases_with_usage() {
     let mut rng = RngStream::for_trial(6, 0).named("tariffs").rng();
     for index in 0..300 {
         let included: u64 = rng.random_range(0..5_000_000);
-        let first: f64 = rng.random_range(0.0..9.0);
-        let text = format!("reads = {{ each_million = {first}, included = {included} }}");
+        let unit_price: f64 = rng.random_range(0.0..9.0);
+        let text = format!("reads = {{ each_million = {unit_price}, included = {included} }}");
         let price = toml::from_str::<PriceSpec>(&text)
             .unwrap_or_else(|error| panic!("{text}: {error}"))
             .with_defaults_from(None);
-        let (item, ItemPrice { tariff, .. }) = &price.parts[0];
+        let (item, ItemPrice { tariff, .. }) = &price.items[0];
         assert_eq!(*item, CostItem::Reads);
         assert_eq!(tariff.cost(included as f64), 0.0, "{index}: {text}");
 
         let mut used = 0.0;
         for _ in 0..40 {
-            let more = rng.random_range(0.0..1_000_000.0);
-            let increase = tariff.cost(used + more) - tariff.cost(used);
-            let most = more / 1e6 * 9.0;
+            let extra_usage = rng.random_range(0.0..1_000_000.0);
+            let increase = tariff.cost(used + extra_usage) - tariff.cost(used);
+            let max_increase = extra_usage / 1e6 * 9.0;
             assert!(
-                (0.0..=most + 1e-9).contains(&increase),
-                "{index}: {text}: {increase} for {more} after {used}"
+                (0.0..=max_increase + 1e-9).contains(&increase),
+                "{index}: {text}: {increase} for {extra_usage} after {used}"
             );
-            used += more;
+            used += extra_usage;
         }
         assert_eq!(tariff.cost(0.0), 0.0, "{index}: {text}");
     }
@@ -254,27 +257,27 @@ fn cost_increases_with_usage() {
 /// a value for every key, answered bytes equal the bytes from the origin.
 #[test]
 #[ignore = "slow"]
-fn executions_give_the_same_cost() {
-    let mut weighed = 0;
-    let mut alike = 0;
+fn execution_modes_agree_on_cost() {
+    let mut nonzero_count = 0;
+    let mut compared_count = 0;
     Scenarios::simultaneous_events().check(240, |sample| {
         let priced = with_sizes_and_prices(sample);
         let text = priced.text();
         let has_all_values = !text.contains("existing = 0") && !text.contains("mix.delete");
 
         let mut bills = Vec::new();
-        for execution in [Execution::General, Execution::Direct] {
-            let outcomes = run(priced.scenario(), execution);
-            let tallies = &outcomes[0].trials[0].namespaces;
-            for (namespace, tally) in priced.case().namespaces.iter().zip(tallies) {
-                weighed += u32::from(tally.answered_bytes > 0);
+        for execution in [Execution::Sequential, Execution::Partitioned] {
+            let trials = run(priced.scenario(), execution);
+            let namespace_counters = &trials[0].trials[0].namespaces;
+            for (namespace, counters) in priced.case().namespaces.iter().zip(namespace_counters) {
+                nonzero_count += u32::from(counters.answered_bytes > 0);
                 if namespace.edge.is_none() && has_all_values {
-                    assert_eq!(tally.answered_bytes, tally.all.origin_bytes);
-                    alike += u32::from(tally.answered_bytes > 0);
+                    assert_eq!(counters.answered_bytes, counters.all.origin_bytes);
+                    compared_count += u32::from(counters.answered_bytes > 0);
                 }
             }
 
-            let mut bill = all_rows(&outcomes);
+            let mut bill = all_rows(&trials);
             bill.retain(|row| row.metric() == MetricName::Cost);
             bills.push(bill);
         }
@@ -283,13 +286,13 @@ fn executions_give_the_same_cost() {
     });
 
     assert!(
-        weighed > 100 && alike > 5,
-        "{weighed} and {alike} have something to weigh"
+        nonzero_count > 100 && compared_count > 5,
+        "{nonzero_count} and {compared_count} have something to weigh"
     );
 }
 
 /// The scenario with values of varying size, and a price for everything.
-fn with_sizes_and_prices(sample: &Sample) -> Sample {
+fn with_sizes_and_prices(sample: &GeneratedScenario) -> GeneratedScenario {
     let settings = "keys.size.uniform = { min = '10B', max = '9kB' }, \
                     price = { reads.each_million = 1, writes.each_million = 2, \
                     deletes.each_million = 3, origin_requests.each_million = 4, \

@@ -3,39 +3,39 @@
 //! once in some thousand runs (binomial distribution, with one point of slack for Student's
 //! assumption of normality).
 
-mod seldom;
+mod rare_events;
 
-use edgelag_experiment::{self as experiment, Compared, Scope, Summary};
-use edgelag_stats::Estimate;
-use edgelag_test_support::fixtures::coverage::{STALE_RATE, behind_a_ttl, covers};
-use edgelag_test_support::lab::{FindByName, load_with, measure, outcomes};
+use edgelag_experiment::{self as experiment, MetricComparison, Scope, Summary};
+use edgelag_stats::IntervalEstimate;
+use edgelag_test_support::fixtures::coverage::{STALE_RATE, covers, ttl_scenario};
+use edgelag_test_support::lab::{FindByName, load_with, metric_key, run_cases};
 use edgelag_test_support::scenario_text::scenario;
 
 const SEEDS: u32 = 400;
 
 /// The number of seeds whose interval contains each true value.
-fn held<const N: usize>(
+fn count_covered<const N: usize>(
     text: &str,
-    metrics: impl Fn(&Summary) -> [Estimate; N],
-    true_value: [f64; N],
+    metrics: impl Fn(&Summary) -> [IntervalEstimate; N],
+    true_values: [f64; N],
 ) -> [u32; N] {
-    let mut held = [0; N];
+    let mut counts = [0; N];
     for seed in 1..=SEEDS {
         let scenario = load_with(text, &[format!("seed={seed}")]);
-        let found = metrics(&experiment::summarize(&outcomes(&scenario)));
+        let estimates = metrics(&experiment::summarize(&run_cases(&scenario)));
         for metric in 0..N {
-            held[metric] += u32::from(covers(found[metric].interval, true_value[metric]));
+            counts[metric] += u32::from(covers(estimates[metric].interval, true_values[metric]));
         }
     }
-    held
+    counts
 }
 
 #[track_caller]
-fn promised(what: &str, held: u32) {
-    let share = f64::from(held) / f64::from(SEEDS);
+fn assert_nominal_coverage(label: &str, covered_count: u32) {
+    let coverage = f64::from(covered_count) / f64::from(SEEDS);
     assert!(
-        (0.91..=0.9825).contains(&share),
-        "{what}: {share} of the intervals hold the truth"
+        (0.91..=0.9825).contains(&coverage),
+        "{label}: {coverage} of the intervals hold the truth"
     );
 }
 
@@ -44,15 +44,15 @@ fn promised(what: &str, held: u32) {
 /// independent would contain the true value less than half of the time.
 #[test]
 #[ignore = "slow"]
-fn intervals_of_rates_contain_the_true_value() {
+fn rate_intervals_cover_true_value() {
     let metrics = |summary: &Summary| {
         ["stale_rate", "hit_ratio"]
             .map(|metric| summary.find("kv", "read", metric, "rate").unwrap())
     };
-    let text = behind_a_ttl("3600s", "0.05/s").text();
-    let [stale, hits] = held(&text, metrics, [STALE_RATE, 30.0 / 31.0]);
-    promised("stale rate", stale);
-    promised("hit ratio", hits);
+    let text = ttl_scenario("3600s", "0.05/s").text();
+    let [stale, hits] = count_covered(&text, metrics, [STALE_RATE, 30.0 / 31.0]);
+    assert_nominal_coverage("stale rate", stale);
+    assert_nominal_coverage("hit ratio", hits);
 }
 
 /// Two variants that differ in the TTL of `kv` and in the latency of `plain`.
@@ -96,17 +96,17 @@ network.legs.read_request.exponential.mean = "12ms"
 
 /// The intervals of one difference, over all seeds.
 #[derive(Debug, Default)]
-struct Intervals {
-    held: u32,
+struct IntervalStats {
+    covered_count: u32,
     /// The sum of their half-widths.
     paired: f64,
     /// The same if the variants were independent.
     unpaired: f64,
 }
 
-impl Intervals {
-    fn add(&mut self, row: &Compared, true_value: f64) {
-        self.held += u32::from(covers(row.difference.interval, true_value));
+impl IntervalStats {
+    fn record(&mut self, row: &MetricComparison, true_value: f64) {
+        self.covered_count += u32::from(covers(row.difference.interval, true_value));
 
         let (low, high) = row.difference.interval.unwrap();
         self.paired += (high - low) / 2.0;
@@ -114,7 +114,7 @@ impl Intervals {
     }
 }
 
-fn half_width(estimate: Estimate) -> f64 {
+fn half_width(estimate: IntervalEstimate) -> f64 {
     estimate
         .interval
         .map_or(0.0, |(_, high)| high - estimate.value)
@@ -127,32 +127,37 @@ fn half_width(estimate: Estimate) -> f64 {
 /// have wider intervals.
 #[test]
 #[ignore = "slow"]
-fn intervals_of_differences_contain_the_true_value() {
+fn difference_intervals_cover_true_value() {
     let stale = |ttl: f64| 0.5 * (ttl - (1.0 - (-0.05 * ttl).exp()) / 0.05) / (1.0 + 0.5 * ttl);
-    let wanted = [
+    let expected = [
         ("kv", "stale_rate", "rate", stale(20.0) - stale(60.0)),
         ("plain", "latency", "mean", 0.002),
         ("plain", "latency", "p50", 0.002 * std::f64::consts::LN_2),
     ];
 
-    let mut found: [Intervals; 3] = Default::default();
+    let mut interval_stats: [IntervalStats; 3] = Default::default();
     for seed in 1..=SEEDS {
         let scenario = load_with(TWO_VARIANTS, &[format!("seed={seed}")]);
-        let outcomes = outcomes(&scenario);
-        let comparison = experiment::compare(&outcomes, &experiment::summarize(&outcomes));
+        let trials = run_cases(&scenario);
+        let comparison = experiment::compare(&trials, &experiment::summarize(&trials));
 
-        for (intervals, (namespace, metric, stat, true_value)) in found.iter_mut().zip(wanted) {
+        for (intervals, (namespace, metric, stat, true_value)) in
+            interval_stats.iter_mut().zip(expected)
+        {
             let row = comparison.rows.iter().find(|row| {
                 *row.a.scope() == Scope::for_namespace(namespace)
-                    && row.a.measure() == measure("read", metric, stat)
+                    && row.a.metric_key() == metric_key("read", metric, stat)
             });
-            intervals.add(row.expect("it was measured"), true_value);
+            intervals.record(row.expect("it was measured"), true_value);
         }
     }
 
-    for (intervals, (_, metric, stat, _)) in found.iter().zip(wanted) {
+    for (intervals, (_, metric, stat, _)) in interval_stats.iter().zip(expected) {
         println!("{metric} {stat}: {intervals:?}");
-        promised(&format!("difference of {metric} {stat}"), intervals.held);
+        assert_nominal_coverage(
+            &format!("difference of {metric} {stat}"),
+            intervals.covered_count,
+        );
         assert!(
             intervals.paired < 0.95 * intervals.unpaired,
             "{metric}: {intervals:?}"
@@ -164,7 +169,7 @@ fn intervals_of_differences_contain_the_true_value() {
 /// ms.
 #[test]
 #[ignore = "slow"]
-fn intervals_of_percentiles_contain_the_true_value() {
+fn percentile_intervals_cover_true_value() {
     let text = scenario()
         .trials(10)
         .times("0s", "3000s")
@@ -177,9 +182,9 @@ fn intervals_of_percentiles_contain_the_true_value() {
     let metrics = |summary: &Summary| {
         ["mean", "p50", "p99"].map(|stat| summary.find("kv", "read", "latency", stat).unwrap())
     };
-    let true_value = [0.01, 0.01 * std::f64::consts::LN_2, 0.01 * 100f64.ln()];
-    let [mean, median, p99] = held(&text.text(), metrics, true_value);
-    promised("mean", mean);
-    promised("median", median);
-    promised("99th percentile", p99);
+    let true_values = [0.01, 0.01 * std::f64::consts::LN_2, 0.01 * 100f64.ln()];
+    let [mean, median, p99] = count_covered(&text.text(), metrics, true_values);
+    assert_nominal_coverage("mean", mean);
+    assert_nominal_coverage("median", median);
+    assert_nominal_coverage("99th percentile", p99);
 }

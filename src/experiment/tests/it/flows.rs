@@ -3,11 +3,11 @@
 use indoc::indoc;
 
 use edgelag_experiment::{
-    self as experiment, CaseMetrics, Check, Doubt, Lack, MetricValue, Missing, Results, Scope,
-    Status,
+    self as experiment, CaseMetrics, Check, ExperimentResults, InconclusiveReason, MetricValue,
+    MissingReason, Scope, Status, UntestedReason,
 };
 use edgelag_model::case::{
-    FlowFailure, LocationFilter, MetricKey, MetricSelector, Period, Stage, Stat,
+    FlowFailure, LocationFilter, MetricKey, MetricSelector, Stage, Stat, TimeFilter,
 };
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
@@ -19,26 +19,27 @@ use edgelag_test_support::scenario_text::SMALL;
 /// The results of a scenario with one case.
 struct Run {
     scenario: Scenario,
-    results: Results,
+    results: ExperimentResults,
 }
 
 impl Run {
     #[track_caller]
     fn new(text: &str) -> Run {
         let scenario = lab::load(text);
-        let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-        let results = Results::new(&outcomes);
-        drop(outcomes);
+        let trials =
+            experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true).unwrap();
+        let results = ExperimentResults::new(&trials);
+        drop(trials);
         Run { scenario, results }
     }
 
-    fn get(&self, selection: impl Into<MetricSelector>) -> Result<MetricValue, Missing> {
-        CaseMetrics::new(&self.scenario.cases[0], &self.results.summary.cases()[0]).get(selection)
+    fn get(&self, selector: impl Into<MetricSelector>) -> Result<MetricValue, MissingReason> {
+        CaseMetrics::new(&self.scenario.cases[0], &self.results.summary.cases()[0]).get(selector)
     }
 
     #[track_caller]
-    fn number(&self, selection: impl Into<MetricSelector>) -> f64 {
-        self.get(selection).unwrap().value()
+    fn number(&self, selector: impl Into<MetricSelector>) -> f64 {
+        self.get(selector).unwrap().value()
     }
 }
 
@@ -58,24 +59,24 @@ fn by_cause(cause: FlowFailure) -> MetricKey {
 
 /// Half of the flows take 0.2 s without a retry, and half 3.2 s with three.
 #[test]
-fn unbroken_flows_have_a_time_and_retries() {
+fn successful_flows_report_time_and_retries() {
     let run = Run::new(SIGNUP);
-    let most_retries = MetricKey::FLOW_RETRIES.with_stat(Stat::Max);
+    let max_retries = MetricKey::FLOW_RETRIES.with_stat(Stat::Max);
 
     assert_eq!(run.number(MetricKey::FLOW_FAILURES), 0.0);
     assert_near(run.number(MetricKey::flow_time(Stat::Mean)), 1.7);
     assert_near(run.number(MetricKey::FLOW_P99), 3.2);
     assert_eq!(run.number(MetricKey::FLOW_RETRIES), 1.5);
-    assert_eq!(run.number(most_retries), 3.0);
+    assert_eq!(run.number(max_retries), 3.0);
 }
 
 /// The last attempt is after 2.2 s, so all flows from `a` fail, although they read at `b`.
 #[test]
-fn failed_flows_count_by_cause_and_where_their_users_are() {
+fn failures_are_grouped_by_cause_and_user_location() {
     let run = Run::new(&with_two_retries());
-    let at = |city: &str| {
+    let at = |location: &str| {
         MetricSelector::new(MetricKey::FLOW_FAILURES)
-            .at_locations(LocationFilter::One(city.to_owned()))
+            .at_locations(LocationFilter::One(location.to_owned()))
     };
 
     assert_eq!(run.number(MetricKey::FLOW_FAILURES), 0.5);
@@ -84,30 +85,30 @@ fn failed_flows_count_by_cause_and_where_their_users_are() {
     assert_eq!(run.number(at("b")), 0.0);
     assert_near(run.number(MetricKey::FLOW_P99), 0.2);
 
-    let impossible = Err(Missing::Untested(Lack::Provocation));
-    assert_eq!(run.get(by_cause(FlowFailure::TooNew)), impossible);
+    let not_exercised = Err(MissingReason::Untested(UntestedReason::NotExercised));
+    assert_eq!(run.get(by_cause(FlowFailure::TooNew)), not_exercised);
 }
 
 #[test]
-fn flows_that_all_break_meet_no_threshold_for_their_time() {
+fn flow_time_is_missing_when_all_flows_fail() {
     let only_at_a = with_two_retries().replace(r#"at = ["a", "b"]"#, "at = 'a'");
     assert_eq!(
         check("flow_time.p99 < 9s", &only_at_a).value,
-        Err(Missing::NoResponses)
+        Err(MissingReason::NoResponses)
     );
 }
 
 /// With n independent chances, the bound for an event that never occurred is 1 − 0.05^(1/n). There
 /// are 4 × 5 deployments, not 10,000 visits; but each of 4 × 200 signups tests its own write.
 #[test]
-fn the_bound_for_no_failed_flow_follows_from_the_number_of_changes() {
+fn zero_failure_bound_depends_on_change_count() {
     for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
-        let failed = Run::new(text)
+        let failure_rate = Run::new(text)
             .get(MetricKey::FLOW_FAILURES)
             .unwrap()
             .estimate;
-        assert_eq!(failed.value, 0.0);
-        let (_, bound) = failed.interval.unwrap();
+        assert_eq!(failure_rate.value, 0.0);
+        let (_, bound) = failure_rate.interval.unwrap();
         assert_near(bound, 1.0 - 0.05_f64.powf(1.0 / changes));
     }
 
@@ -123,7 +124,7 @@ fn the_bound_for_no_failed_flow_follows_from_the_number_of_changes() {
 
 /// Writes of one key alone make no version that belongs to a change.
 #[test]
-fn other_writes_are_no_changes() {
+fn standalone_writes_do_not_count_as_changes() {
     let editors = indoc! {"
         [client.editors]
         at = 'a'
@@ -143,12 +144,12 @@ fn other_writes_are_no_changes() {
 
 #[test]
 #[ignore = "slow"]
-fn flows_without_a_change_are_untested_even_beside_others() {
-    let never = CACHED_SITE.replace(
+fn flow_without_changes_is_untested_despite_other_flows() {
+    let no_deploys = CACHED_SITE.replace(
         r#"arrivals.every = "100s""#,
         "arrivals.poisson = '0.000001/h'",
     );
-    let own = indoc! {"
+    let other_flow = indoc! {"
         [namespace.db]
         keys.count = 1000
         replicas = ['a']
@@ -158,25 +159,28 @@ fn flows_without_a_change_are_untested_even_beside_others() {
         arrivals.every = '1s'
         steps = [{ write = 'db' }, { read = 'db' }]
     "};
-    let untested = Missing::Untested(Lack::Changes);
+    let untested = MissingReason::Untested(UntestedReason::Changes);
 
-    for text in [never.clone(), format!("{never}{own}")] {
+    for text in [no_deploys.clone(), format!("{no_deploys}{other_flow}")] {
         assert_eq!(Run::new(&text).get(MetricKey::FLOW_FAILURES), Err(untested));
         for threshold in ["flow_failures == 0", "flow_failures < 99%"] {
             assert_eq!(
-                check(threshold, &text).doubt,
-                Some(Doubt::NoValue(untested))
+                check(threshold, &text).inconclusive_reason,
+                Some(InconclusiveReason::NoValue(untested))
             );
         }
     }
-    let named = check("flow_failures{client=own} == 0", &format!("{never}{own}"));
-    assert_eq!(named.status, Status::Pass);
+    let other_flow_check = check(
+        "flow_failures{client=own} == 0",
+        &format!("{no_deploys}{other_flow}"),
+    );
+    assert_eq!(other_flow_check.status, Status::Pass);
 }
 
 /// Pages stay for a day, so most visits fail. That takes hours, which pass before the measurement.
 #[test]
 #[ignore = "slow"]
-fn a_short_run_sees_the_versions_that_are_dropped_after_hours() {
+fn short_run_detects_versions_dropped_after_hours() {
     let text = CACHED_SITE
         .replace("\"30s\"", "'24h'")
         .replace("\"40s\"", "'5h'");
@@ -186,13 +190,16 @@ fn a_short_run_sees_the_versions_that_are_dropped_after_hours() {
         assert_eq!(check(threshold, &text).status, Status::Fail, "{threshold}");
     }
     let too_old = check("flow_failures.too_old == 0", &text);
-    assert_eq!(too_old.doubt, Some(Doubt::NotGuaranteed));
+    assert_eq!(
+        too_old.inconclusive_reason,
+        Some(InconclusiveReason::NotGuaranteed)
+    );
 }
 
 #[test]
-fn flows_that_cannot_break_are_not_shown_as_good() {
+fn infallible_flows_are_untested() {
     let text = CACHED_SITE.replace(r#"keep = "40s""#, "requires = 'nothing'");
-    let untested = Err(Missing::Untested(Lack::Provocation));
+    let untested = Err(MissingReason::Untested(UntestedReason::NotExercised));
 
     assert_eq!(check("flow_failures == 0", &text).value, untested);
     assert_eq!(
@@ -202,11 +209,11 @@ fn flows_that_cannot_break_are_not_shown_as_good() {
 }
 
 #[test]
-fn a_deployment_counts_only_if_it_is_named_or_breaks() {
+fn deployment_counts_only_when_selected_or_failing() {
     let run = Run::new(CACHED_SITE);
     assert_eq!(run.number(MetricKey::FLOW_P99), 0.0);
     assert_near(
-        run.number(MetricSelector::new(MetricKey::FLOW_P99).of_flow("deploy")),
+        run.number(MetricSelector::new(MetricKey::FLOW_P99).in_flow("deploy")),
         5.0,
     );
 
@@ -220,17 +227,17 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
         start = '0s'
         for = '600s'
     "};
-    let failed = Run::new(&format!("{cut_off}{fault}"))
+    let failure_rate = Run::new(&format!("{cut_off}{fault}"))
         .get(MetricKey::FLOW_FAILURES)
         .unwrap();
 
-    assert_eq!(failed.value(), 1.0);
-    assert_eq!(failed.flow.as_deref(), Some("deploy"));
+    assert_eq!(failure_rate.value(), 1.0);
+    assert_eq!(failure_rate.flow.as_deref(), Some("deploy"));
 }
 
 /// The users' own site is down for 20 of 100 s, so their first step fails at once.
 #[test]
-fn with_a_fault_the_metric_is_that_during_it() {
+fn flow_failures_default_to_fault_period() {
     let text = r#"
 trials = 3
 warmup = "0s"
@@ -256,14 +263,14 @@ for = "20s"
 
     assert_eq!(run.number(MetricKey::FLOW_FAILURES), 1.0);
     assert_eq!(run.number(by_cause(FlowFailure::Error)), 1.0);
-    assert_eq!(in_period(Period::stage(Stage::Before)), 0.0);
-    assert_eq!(in_period(Period::stage(Stage::After)), 0.0);
+    assert_eq!(in_period(TimeFilter::stage(Stage::Before)), 0.0);
+    assert_eq!(in_period(TimeFilter::stage(Stage::After)), 0.0);
 
     assert_eq!(check("flow_failures < 50%", text).status, Status::Fail);
 }
 
 #[test]
-fn wrong_labels_are_refused() {
+fn rejects_invalid_labels() {
     for (threshold, message) in [
         (
             "flow_failures{client=visitor} < 1%",
@@ -284,45 +291,45 @@ fn wrong_labels_are_refused() {
         ),
         ("broken flows < 1%", "use `flow_failures`"),
     ] {
-        let said =
+        let error =
             lab::try_load(&format!("require = ['{threshold}']\n{CACHED_SITE}"), "").unwrap_err();
-        assert!(said.contains(message), "{said}");
+        assert!(error.contains(message), "{error}");
     }
 }
 
 #[track_caller]
-fn why_no_result(threshold: &str, text: &str) -> String {
+fn missing_value_reason(threshold: &str, text: &str) -> String {
     let scenario = lab::load(&format!("require = ['{threshold}']\n{text}"));
     let case = &scenario.cases[0];
-    why_no_value(case, &case.thresholds[0].selection).expect("there is a reason")
+    why_no_value(case, &case.thresholds[0].selector).expect("there is a reason")
 }
 
 #[test]
-fn thresholds_without_a_result_say_why() {
+fn missing_values_are_explained() {
     for threshold in ["flow_failures < 1%", "flow_time.p99 < 1s"] {
         assert_eq!(
-            why_no_result(threshold, SMALL),
+            missing_value_reason(threshold, SMALL),
             "no client has `steps`, so there are no flows"
         );
     }
 
     assert_eq!(
-        why_no_result("flow_retries < 1", CACHED_SITE),
+        missing_value_reason("flow_retries < 1", CACHED_SITE),
         "no step has `retries`"
     );
     assert_eq!(
-        why_no_result("flow_failures.read_your_writes == 0", CACHED_SITE),
+        missing_value_reason("flow_failures.read_your_writes == 0", CACHED_SITE),
         "no step can fail for this reason"
     );
     assert_eq!(
-        why_no_result(
+        missing_value_reason(
             "flow_failures{client=visitors, location=a} == 0",
             CACHED_SITE
         ),
         "no flow of `visitors` begins at a"
     );
     assert_eq!(
-        why_no_result("flow_failures{client=deploy} == 0", CACHED_SITE),
+        missing_value_reason("flow_failures{client=deploy} == 0", CACHED_SITE),
         "no step of `deploy` can fail, or requires a version that changes"
     );
 }

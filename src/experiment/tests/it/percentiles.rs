@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use edgelag_experiment::{self as experiment, Summary};
 use edgelag_model::network::Profile;
 use edgelag_sim::Execution;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{FindByName, load, load_with, run};
 use edgelag_test_support::scenario_text::scenario;
 
@@ -14,17 +14,17 @@ const GEOGRAPHIC: &str = "rtt.geo.profile = 'backbone'";
 
 fn summarize(text: &str, settings: &[String]) -> Summary {
     let scenario = load_with(text, settings);
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
-    experiment::summarize(&outcomes.expect("one thread starts"))
+    let trials = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true);
+    experiment::summarize(&trials.expect("one thread starts"))
 }
 
-fn contains(estimate: Estimate, value: f64) -> bool {
+fn contains(estimate: IntervalEstimate, value: f64) -> bool {
     let interval = estimate.interval;
     interval.is_some_and(|(low, high)| low <= value && value <= high)
 }
 
 #[test]
-fn a_case_knows_whether_it_uses_the_formula() {
+fn geo_profile_is_reported_only_when_used() {
     let all_legs = "legs = { request = '1ms', response = '1ms', read_request = '1ms', \
                     read_response = '1ms', write_request = '1ms', write_ack = '1ms' }";
     for (network, readers, expected) in [
@@ -39,8 +39,8 @@ fn a_case_knows_whether_it_uses_the_formula() {
             .replicas("FRA", "single = {}")
             .readers(readers, "1/s");
 
-        let found = load(&text.text()).cases[0].network.profile_in_use();
-        assert_eq!(found, expected, "{network}, readers at {readers}");
+        let profile = load(&text.text()).cases[0].network.profile_in_use();
+        assert_eq!(profile, expected, "{network}, readers at {readers}");
     }
 }
 
@@ -49,7 +49,7 @@ fn a_case_knows_whether_it_uses_the_formula() {
 /// 44.7 s. In the long run, a trial has the 1,000 values that such a mean needed.
 #[test]
 #[ignore = "slow"]
-fn a_percentile_does_not_depend_on_the_duration() {
+fn percentile_is_independent_of_duration() {
     let text = r#"
         trials = 200
         duration = "20min"
@@ -91,7 +91,7 @@ fn a_percentile_does_not_depend_on_the_duration() {
 /// Half of the users are beside the replica, where a read takes about 4 ms. The others need more
 /// than 250 ms. The mean of the trials' medians was 97 ms.
 #[test]
-fn a_median_between_two_groups_is_that_of_one_group() {
+fn bimodal_median_falls_in_one_mode() {
     for replica in ["FRA", "SYD"] {
         let users = "arrivals.poisson = '20/s', mix = { read = 0.9, write = 0.1 }, \
                      access.lognormal = { median = '2ms', sigma = 0.5 }";
@@ -111,7 +111,7 @@ fn a_median_between_two_groups_is_that_of_one_group() {
 
 /// Eight locations with edge caches, as in the quickstart. The slowest location has an eighth of
 /// the writes, so their p90 lies beside a gap.
-const EIGHT_CITIES: &str = r#"
+const EIGHT_LOCATIONS: &str = r#"
     trials = 5
     warmup = "4s"
     duration = "34s"
@@ -136,7 +136,7 @@ const EIGHT_CITIES: &str = r#"
 /// run that is 300 times as long, with another seed.
 #[test]
 #[ignore = "slow"]
-fn intervals_of_reads_and_writes_contain_the_true_percentiles() {
+fn latency_intervals_cover_true_percentiles() {
     const RUNS: u32 = 1_000;
     const PERCENTILES: [(&str, &str); 7] = [
         ("read", "p50"),
@@ -147,11 +147,11 @@ fn intervals_of_reads_and_writes_contain_the_true_percentiles() {
         ("write", "p90"),
         ("write", "p99"),
     ];
-    let long_run = summarize(EIGHT_CITIES, &["seed=0".into(), "duration=9004s".into()]);
+    let long_run = summarize(EIGHT_LOCATIONS, &["seed=0".into(), "duration=9004s".into()]);
 
     let mut covered: BTreeMap<(&str, &str), u32> = BTreeMap::new();
     for seed in 1..=RUNS {
-        let summary = summarize(EIGHT_CITIES, &[format!("seed={seed}")]);
+        let summary = summarize(EIGHT_LOCATIONS, &[format!("seed={seed}")]);
         for (op, stat) in PERCENTILES {
             let true_value = long_run.find("kv", op, "latency", stat).unwrap().value;
             let estimate = summary.find("kv", op, "latency", stat).unwrap();
@@ -160,6 +160,6 @@ fn intervals_of_reads_and_writes_contain_the_true_percentiles() {
     }
 
     println!("{covered:?}");
-    let is_as_promised = covered.values().all(|runs| (920..=980).contains(runs));
-    assert!(is_as_promised, "{covered:?}");
+    let has_nominal_coverage = covered.values().all(|runs| (920..=980).contains(runs));
+    assert!(has_nominal_coverage, "{covered:?}");
 }

@@ -2,6 +2,6 @@
 
 mod checks;
 mod incidents;
-mod looks;
+mod interim_analyses;
 mod rounds;
 mod untested;

@@ -1,9 +1,9 @@
 //! Explanations of stale reads match what happened in the trial.
 
-use edgelag_experiment::Results;
+use edgelag_experiment::ExperimentResults;
 use edgelag_explain::{Example, Narrative, StaleKey};
 use edgelag_test_support::fixtures::tracing::with_outages_and_caches;
-use edgelag_test_support::pictures::assert_clear_texts;
+use edgelag_test_support::pictures::assert_labels_legible;
 
 mod lost_updates;
 mod published;
@@ -13,25 +13,25 @@ mod statements;
 /// stale read, and has a chart whose texts can be read.
 #[test]
 #[ignore = "slow"]
-fn a_run_explains_a_stale_read_under_any_policy() {
-    let mut explained = 0;
+fn explains_stale_read_under_any_policy() {
+    let mut explained_count = 0;
     with_outages_and_caches().check(150, |sample| {
-        let outcomes = sample.run(1);
-        let operations = Results::new(&outcomes).operations(sample.scenario());
-        let stale_key = StaleKey::new(&outcomes[0]);
+        let trials = sample.run(1);
+        let operations = ExperimentResults::new(&trials).operations(sample.scenario());
+        let stale_key = StaleKey::new(&trials[0]);
         let Some(read) = stale_key.and_then(|key| key.explain(sample.scenario(), operations))
         else {
             return;
         };
         let facts = &read.explanation.facts;
-        assert!(facts.behind > 0 && facts.missed.committed <= facts.read.begun);
+        assert!(facts.behind > 0 && facts.missed.committed_at <= facts.read.started_at);
 
         let example = Example::StaleRead(Box::new(read.explanation));
-        assert_clear_texts(
+        assert_labels_legible(
             "the chart",
             &Narrative::new(sample.case(), &example).to_svg(),
         );
-        explained += 1;
+        explained_count += 1;
     });
-    assert!(explained > 30, "{explained}");
+    assert!(explained_count > 30, "{explained_count}");
 }

@@ -15,15 +15,15 @@ use edgelag_cli::failure::CliError;
 use edgelag_cli::signals::Signals;
 use edgelag_model::workload::OpKind;
 
-use super::mark::Mark;
 use super::operation::{Measurement, TimedOperation, Value};
-use super::process::{Failure, Output, Process};
+use super::process::{Output, Process, ProcessError};
+use super::process_tag::ProcessTag;
 use crate::args::{ProbeArgs, StoreCommand};
 
 /// The greatest number of simultaneous reads at a location.
 pub(super) const READERS: u32 = 8;
 /// How soon the probe notices a signal.
-const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
+const SIGNAL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How much of an unexpected output a message shows.
 const MAX_QUOTED_CHARACTERS: usize = 200;
 
@@ -34,10 +34,10 @@ pub(super) struct Probe<'a> {
     /// A random key, so that no data of the user is overwritten.
     pub(super) key: String,
     /// How long the measurement takes unless a signal ends it.
-    pub(super) length: Duration,
-    mark: Mark,
+    pub(super) duration: Duration,
+    tag: ProcessTag,
     /// How many commands have been started.
-    commands: AtomicU64,
+    next_command_id: AtomicU64,
 }
 
 /// The reads at one location. They are numbered, and due at multiples of `--read-every`.
@@ -46,7 +46,7 @@ struct ReadSchedule<'a> {
     /// The number of the first read that no reader has taken.
     next: AtomicU64,
     /// How many reads began before the next one was due.
-    punctual: AtomicU64,
+    on_time_reads: AtomicU64,
 }
 
 impl<'a> Probe<'a> {
@@ -55,10 +55,10 @@ impl<'a> Probe<'a> {
         Probe {
             args,
             signals,
-            mark: Mark::new(&key),
-            commands: AtomicU64::new(0),
+            tag: ProcessTag::new(&key),
+            next_command_id: AtomicU64::new(0),
             key,
-            length: args.write_every * args.writes,
+            duration: args.write_every * args.writes,
         }
     }
 
@@ -68,7 +68,7 @@ impl<'a> Probe<'a> {
         let put = &self.args.put;
         let start = Instant::now();
         let output = self
-            .start_first(put, Stdio::inherit())?
+            .spawn_setup(put, Stdio::inherit())?
             .finish(self.args.limit, self.signals)
             .map_err(|failure| CliError::user(format!("the --put command {failure}")))?;
 
@@ -80,46 +80,46 @@ impl<'a> Probe<'a> {
             kind: OpKind::Write,
             value: Value::Version(0),
             start,
-            end: Ok(output.ended),
+            end: Ok(output.ended_at),
         })
     }
 
     fn wait_for_first_value(
         &self,
         get: &StoreCommand,
-        written: Instant,
+        write_started_at: Instant,
         put_output: &str,
     ) -> Result<(), CliError> {
         // Only the first attempt shows its errors; the others would repeat them.
-        let mut errors = Stdio::inherit();
+        let mut stderr = Stdio::inherit();
 
         loop {
-            let process = self.start_first(get, errors)?;
+            let process = self.spawn_setup(get, stderr)?;
             let result = match process.finish(self.args.limit, self.signals) {
-                Ok(output) if self.version_in(&output.text).is_some() => return Ok(()),
-                Ok(output) => format!("printed {:?}", beginning_of(&output.text)),
+                Ok(output) if self.parse_version(&output.text).is_some() => return Ok(()),
+                Ok(output) => format!("printed {:?}", excerpt(&output.text)),
                 Err(failure) => failure.to_string(),
             };
 
-            if written.elapsed() > self.args.limit {
+            if write_started_at.elapsed() > self.args.limit {
                 return Err(CliError::user(format!(
                     "the first value is not visible at {} after {:?}\n  = note: --put printed \
                      {:?}, --get {result}",
                     get.location,
                     self.args.limit,
-                    beginning_of(put_output),
+                    excerpt(put_output),
                 )));
             }
             if !self.sleep_until(Instant::now() + self.args.read_every) {
                 return Ok(());
             }
-            errors = Stdio::null();
+            stderr = Stdio::null();
         }
     }
 
     /// Starts a command for the first value. Unlike later, it is an error if that is impossible.
-    fn start_first(&self, command: &StoreCommand, errors: Stdio) -> Result<Process, CliError> {
-        self.start(command, 0, errors)
+    fn spawn_setup(&self, command: &StoreCommand, stderr: Stdio) -> Result<Process, CliError> {
+        self.spawn(command, 0, stderr)
             .map_err(|error| CliError::user(format!("cannot run `{}`: {error}", command.program())))
     }
 
@@ -130,7 +130,7 @@ impl<'a> Probe<'a> {
             schedules.push(ReadSchedule {
                 get,
                 next: AtomicU64::new(0),
-                punctual: AtomicU64::new(0),
+                on_time_reads: AtomicU64::new(0),
             });
         }
 
@@ -139,7 +139,7 @@ impl<'a> Probe<'a> {
             let mut readers = Vec::new();
             for schedule in &schedules {
                 for _ in 0..READERS {
-                    readers.push(scope.spawn(move || self.read_repeatedly(schedule, start)));
+                    readers.push(scope.spawn(move || self.run_reader(schedule, start)));
                 }
             }
 
@@ -151,18 +151,18 @@ impl<'a> Probe<'a> {
         });
         operations.sort_by_key(|operation| operation.start);
 
-        let mut length = self.length;
+        let mut duration = self.duration;
         if self.signals.exit_code().is_some() {
-            length = length.min(start.elapsed());
+            duration = duration.min(start.elapsed());
         }
         Measurement {
             first_write,
             start,
             operations,
-            due_reads: self.intervals_in(length) * schedules.len() as u64,
-            punctual_reads: schedules
+            scheduled_reads: self.intervals_in(duration) * schedules.len() as u64,
+            on_time_reads: schedules
                 .into_iter()
-                .map(|schedule| schedule.punctual.into_inner())
+                .map(|schedule| schedule.on_time_reads.into_inner())
                 .sum(),
         }
     }
@@ -172,14 +172,14 @@ impl<'a> Probe<'a> {
     fn write_at_random_times(&self, start: Instant) -> Vec<TimedOperation<'a>> {
         let mut times = Vec::new();
         for _ in 0..self.args.writes {
-            let share = random() as f64 / u64::MAX as f64;
-            times.push(self.length.mul_f64(share));
+            let fraction = random() as f64 / u64::MAX as f64;
+            times.push(self.duration.mul_f64(fraction));
         }
         times.sort();
 
         let mut writes = Vec::new();
         for (version, time) in (1..).zip(times) {
-            if start.elapsed() >= self.length || !self.sleep_until(start + time) {
+            if start.elapsed() >= self.duration || !self.sleep_until(start + time) {
                 break;
             }
             writes.push(self.write(version));
@@ -189,11 +189,7 @@ impl<'a> Probe<'a> {
 
     /// Reads in turn with the other readers of a location. One reader alone would skip reads while
     /// the store is slow, as in a miss of a cache, when responses are fresh (coordinated omission).
-    fn read_repeatedly(
-        &self,
-        schedule: &ReadSchedule<'a>,
-        start: Instant,
-    ) -> Vec<TimedOperation<'a>> {
+    fn run_reader(&self, schedule: &ReadSchedule<'a>, start: Instant) -> Vec<TimedOperation<'a>> {
         let interval = self.args.read_every;
 
         let mut reads = Vec::new();
@@ -201,18 +197,18 @@ impl<'a> Probe<'a> {
             // Missed reads are skipped. To catch up would give too much weight to this moment.
             let current = self.intervals_in(start.elapsed());
             schedule.next.fetch_max(current, Ordering::Relaxed);
-            let number = schedule.next.fetch_add(1, Ordering::Relaxed);
+            let slot = schedule.next.fetch_add(1, Ordering::Relaxed);
 
-            let due = interval.mul_f64(number as f64);
-            if due >= self.length || !self.sleep_until(start + due) {
+            let due = interval.mul_f64(slot as f64);
+            if due >= self.duration || !self.sleep_until(start + due) {
                 return reads;
             }
 
             let read_start = Instant::now();
-            let process = self.start(schedule.get, 0, Stdio::null());
+            let process = self.spawn(schedule.get, 0, Stdio::null());
             // On a busy machine, starting the process can take longer than waking up.
             if start.elapsed() < due + interval {
-                schedule.punctual.fetch_add(1, Ordering::Relaxed);
+                schedule.on_time_reads.fetch_add(1, Ordering::Relaxed);
             }
             reads.push(self.finish_read(schedule.get, read_start, process));
         }
@@ -224,13 +220,13 @@ impl<'a> Probe<'a> {
     }
 
     /// Returns `false` as soon as a signal arrives.
-    fn sleep_until(&self, time: Instant) -> bool {
+    fn sleep_until(&self, deadline: Instant) -> bool {
         while self.signals.exit_code().is_none() {
-            let remaining = time.saturating_duration_since(Instant::now());
+            let remaining = deadline.saturating_duration_since(Instant::now());
             if remaining.is_zero() {
                 return true;
             }
-            thread::sleep(remaining.min(SIGNAL_INTERVAL));
+            thread::sleep(remaining.min(SIGNAL_POLL_INTERVAL));
         }
         false
     }
@@ -238,14 +234,14 @@ impl<'a> Probe<'a> {
     fn write(&self, version: u64) -> TimedOperation<'a> {
         let put = &self.args.put;
         let start = Instant::now();
-        let process = self.start(put, version, Stdio::null());
+        let process = self.spawn(put, version, Stdio::null());
 
         TimedOperation {
             location: &put.location,
             kind: OpKind::Write,
             value: Value::Version(version),
             start,
-            end: self.finish(process).map(|output| output.ended),
+            end: self.finish(process).map(|output| output.ended_at),
         }
     }
 
@@ -257,7 +253,7 @@ impl<'a> Probe<'a> {
     ) -> TimedOperation<'a> {
         let response = self.finish(process);
         let value = match &response {
-            Ok(output) => self.value_in(&output.text),
+            Ok(output) => self.parse_value(&output.text),
             Err(_) => Value::Unknown,
         };
 
@@ -266,36 +262,36 @@ impl<'a> Probe<'a> {
             kind: OpKind::Read,
             value,
             start,
-            end: response.map(|output| output.ended),
+            end: response.map(|output| output.ended_at),
         }
     }
 
     /// Starts a command on the key. If it writes, its value is that of `version`.
-    fn start(&self, command: &StoreCommand, version: u64, errors: Stdio) -> io::Result<Process> {
+    fn spawn(&self, command: &StoreCommand, version: u64, stderr: Stdio) -> io::Result<Process> {
         let value = format!("{}{version}", self.value_prefix());
-        let words = command.words_for(&self.key, &value);
-        let number = self.commands.fetch_add(1, Ordering::Relaxed);
-        Process::start(&words, self.mark.part(number), errors)
+        let argv = command.expand(&self.key, &value);
+        let id = self.next_command_id.fetch_add(1, Ordering::Relaxed);
+        Process::spawn(&argv, self.tag.child(id), stderr)
     }
 
     /// During the measurement, a command that could not be started is a failed operation.
-    fn finish(&self, process: io::Result<Process>) -> Result<Output, Failure> {
+    fn finish(&self, process: io::Result<Process>) -> Result<Output, ProcessError> {
         process?.finish(self.args.limit, self.signals)
     }
 
     /// What a read that has succeeded with this output has found.
-    fn value_in(&self, output: &str) -> Value {
-        match self.version_in(output) {
+    fn parse_value(&self, output: &str) -> Value {
+        match self.parse_version(output) {
             Some(version) => Value::Version(version),
             None => Value::Missing {
-                output: beginning_of(output),
+                output: excerpt(output),
             },
         }
     }
 
     /// The newest version in an output. It may contain other text, and earlier versions, as the
     /// response of a store with siblings or with a log does.
-    fn version_in(&self, output: &str) -> Option<u64> {
+    fn parse_version(&self, output: &str) -> Option<u64> {
         let prefix = self.value_prefix();
         let after_prefixes = output.split(&prefix).skip(1);
         after_prefixes.filter_map(leading_number).max()
@@ -309,7 +305,7 @@ impl<'a> Probe<'a> {
 
 impl Drop for Probe<'_> {
     fn drop(&mut self) {
-        self.mark.kill_processes();
+        self.tag.kill_processes();
     }
 }
 
@@ -318,7 +314,7 @@ fn leading_number(text: &str) -> Option<u64> {
     digits.parse().ok()
 }
 
-fn beginning_of(output: &str) -> String {
+fn excerpt(output: &str) -> String {
     output.trim().chars().take(MAX_QUOTED_CHARACTERS).collect()
 }
 

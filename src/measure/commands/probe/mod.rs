@@ -1,10 +1,10 @@
 //! `edgelag probe`: measures with commands of the user how stale the reads of a real store are.
 
-mod mark;
 mod measurement;
 mod operation;
 mod problems;
 mod process;
+mod process_tag;
 
 use std::process::ExitCode;
 
@@ -13,10 +13,10 @@ use edgelag_cli::output::{display_path, print, print_message};
 use edgelag_cli::signals::Signals;
 use edgelag_model::case::Unit;
 use edgelag_report::format_estimate;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 
 use crate::args::ProbeArgs;
-use crate::history::History;
+use crate::history::MeasuredHistory;
 use crate::visibility::{Visibility, visibility};
 use measurement::Probe;
 
@@ -38,7 +38,7 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
 
     print_message(&format!(
         "measuring for {:?}; press Ctrl-C to stop early",
-        probe.length
+        probe.duration
     ));
     let measurement = probe.measure(first_write);
     let csv = measurement.to_csv(&probe.key);
@@ -49,8 +49,8 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
         probe.key
     ));
 
-    problems::warn_of_responses(&measurement, args);
-    problems::warn_of_late_reads(&measurement);
+    problems::warn_bad_responses(&measurement, args);
+    problems::warn_late_reads(&measurement);
     if let Some(code) = signals.exit_code() {
         if problems::check_writes(&measurement).is_ok() {
             // After a hangup, the terminal is gone. The file has everything.
@@ -59,7 +59,7 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
         return Ok(ExitCode::from(code));
     }
 
-    problems::warn_of_unsent_writes(&measurement, args.writes);
+    problems::warn_unsent_writes(&measurement, args.writes);
     problems::check_writes(&measurement)?;
     print_summary(&csv)?;
     problems::check_reads(&measurement, args)?;
@@ -68,7 +68,7 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
 
 /// Checks the text of the file, so that `edgelag validate` later finds the same numbers in it.
 fn print_summary(csv: &str) -> Result<(), CliError> {
-    let history = History::read(csv).map_err(CliError::user)?;
+    let history = MeasuredHistory::read(csv).map_err(CliError::user)?;
     let locations = visibility(&history).map_err(CliError::user)?;
 
     if locations.is_empty() {
@@ -77,16 +77,16 @@ fn print_summary(csv: &str) -> Result<(), CliError> {
 
     let mut text = String::new();
     for (location, reads) in &locations {
-        text.push_str(&summary_of(location, reads));
+        text.push_str(&format_summary(location, reads));
     }
     text.push_str("Intervals: 95% confidence\n");
     print(&text)
 }
 
 /// What the reads at a location show, for people.
-fn summary_of(location: &str, reads: &Visibility) -> String {
-    let stale = match reads.stale() {
-        Some(share) => format_estimate(&share, Unit::Share),
+fn format_summary(location: &str, reads: &Visibility) -> String {
+    let stale = match reads.stale_rate() {
+        Some(rate) => format_estimate(&rate, Unit::Fraction),
         None => String::new(),
     };
     let latency = format_seconds(reads.latency(0.5));
@@ -94,16 +94,16 @@ fn summary_of(location: &str, reads: &Visibility) -> String {
     let mut text = format!("{location}\n");
     text.push_str(&format!("  stale reads        {stale}\n"));
     text.push_str(&format!("  read p50           {latency}\n"));
-    for (percentile, share) in [("p50", 0.5), ("p95", 0.95), ("p99", 0.99)] {
-        let delay = format_delay(reads, share);
+    for (percentile, q) in [("p50", 0.5), ("p95", 0.95), ("p99", 0.99)] {
+        let delay = format_delay(reads, q);
         text.push_str(&format!("  write visible {percentile}  {delay}\n"));
     }
     text
 }
 
 /// The bounds of the time after which this share of the writes is visible.
-fn format_delay(reads: &Visibility, share: f64) -> String {
-    match reads.delay(share) {
+fn format_delay(reads: &Visibility, q: f64) -> String {
+    match reads.time_to_visibility(q) {
         (0.0, f64::INFINITY) => "needs more writes".to_owned(),
         (0.0, high) => format!("< {}", format_seconds(high)),
         (low, f64::INFINITY) => format!("> {}", format_seconds(low)),
@@ -112,7 +112,7 @@ fn format_delay(reads: &Visibility, share: f64) -> String {
 }
 
 fn format_seconds(value: f64) -> String {
-    let exact = Estimate {
+    let exact = IntervalEstimate {
         value,
         interval: None,
         trials: 1,

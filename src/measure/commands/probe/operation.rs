@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use edgelag_model::workload::OpKind;
 
-use super::process::Failure;
+use super::process::ProcessError;
 use crate::commands::files::HISTORY_COLUMNS;
 
 /// A read or a write of the probe.
@@ -14,7 +14,7 @@ pub(super) struct TimedOperation<'a> {
     pub(super) value: Value,
     pub(super) start: Instant,
     /// When the command answered, or why it did not.
-    pub(super) end: Result<Instant, Failure>,
+    pub(super) end: Result<Instant, ProcessError>,
 }
 
 /// What an operation has written or read.
@@ -37,9 +37,9 @@ pub(super) struct Measurement<'a> {
     /// In the order of their start.
     pub(super) operations: Vec<TimedOperation<'a>>,
     /// How many reads were due, at all locations together.
-    pub(super) due_reads: u64,
+    pub(super) scheduled_reads: u64,
     /// How many of them began before the next one was due.
-    pub(super) punctual_reads: u64,
+    pub(super) on_time_reads: u64,
 }
 
 impl<'a> Measurement<'a> {
@@ -62,14 +62,14 @@ impl<'a> Measurement<'a> {
     pub(super) fn to_csv(&self, key: &str) -> String {
         let mut text = format!("{HISTORY_COLUMNS}\n");
         // Without the first write, a checker would take a missing value for the initial one.
-        text.push_str(&self.row(&self.first_write, key));
+        text.push_str(&self.csv_row(&self.first_write, key));
         for operation in &self.operations {
-            text.push_str(&self.row(operation, key));
+            text.push_str(&self.csv_row(operation, key));
         }
         text
     }
 
-    fn row(&self, operation: &TimedOperation, key: &str) -> String {
+    fn csv_row(&self, operation: &TimedOperation, key: &str) -> String {
         let (value, version) = match operation.value {
             Value::Version(version) => (version.to_string(), version.to_string()),
             // No value is older than none.
@@ -77,21 +77,21 @@ impl<'a> Measurement<'a> {
             Value::Unknown => (String::new(), String::new()),
         };
         let (end, status) = match operation.end {
-            Ok(end) => (self.nanoseconds(end).to_string(), "ok"),
+            Ok(end) => (self.offset_nanos(end).to_string(), "ok"),
             // A write without a response may have taken effect.
             Err(_) => (String::new(), "info"),
         };
 
         let location = operation.location;
         let kind = operation.kind.name();
-        let start = self.nanoseconds(operation.start);
+        let start = self.offset_nanos(operation.start);
         format!("{location},{kind},{key},{value},{start},{end},{status},{version}\n")
     }
 
     /// A time counted from the start of the measurement; negative before it.
-    fn nanoseconds(&self, time: Instant) -> i128 {
+    fn offset_nanos(&self, time: Instant) -> i128 {
         match time.checked_duration_since(self.start) {
-            Some(later) => later.as_nanos().cast_signed(),
+            Some(elapsed) => elapsed.as_nanos().cast_signed(),
             None => -(self.start - time).as_nanos().cast_signed(),
         }
     }

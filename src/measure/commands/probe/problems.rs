@@ -7,29 +7,29 @@ use edgelag_cli::output::print_message;
 
 use super::measurement::READERS;
 use super::operation::{Measurement, TimedOperation, Value};
-use super::process::Failure;
+use super::process::ProcessError;
 use crate::args::ProbeArgs;
 
 /// A smaller share of late reads hardly moves the results, and occurs on any machine.
-const TOLERATED_LATE_SHARE: f64 = 0.1;
+const MAX_LATE_FRACTION: f64 = 0.1;
 
 /// Warns of failed operations and of missing values, each with a count and the first example.
-pub(super) fn warn_of_responses(measurement: &Measurement, args: &ProbeArgs) {
-    warn_of_failures(&measurement.writes(), "writes");
+pub(super) fn warn_bad_responses(measurement: &Measurement, args: &ProbeArgs) {
+    warn_failures(&measurement.writes(), "writes");
 
     for location in args.get.iter().map(|get| &get.location).unique() {
         let reads = measurement.reads_at(location);
-        warn_of_failures(&reads, &format!("reads at {location}"));
-        warn_of_missing_values(&reads, location);
+        warn_failures(&reads, &format!("reads at {location}"));
+        warn_missing_values(&reads, location);
     }
 }
 
-fn warn_of_failures(operations: &[&TimedOperation], name: &str) {
+fn warn_failures(operations: &[&TimedOperation], name: &str) {
     let mut failures = Vec::new();
     for operation in operations {
         match &operation.end {
             // The store is not to blame for a signal.
-            Ok(_) | Err(Failure::Interrupted) => {}
+            Ok(_) | Err(ProcessError::Interrupted) => {}
             Err(failure) => failures.push(failure),
         }
     }
@@ -43,7 +43,7 @@ fn warn_of_failures(operations: &[&TimedOperation], name: &str) {
     }
 }
 
-fn warn_of_missing_values(reads: &[&TimedOperation], location: &str) {
+fn warn_missing_values(reads: &[&TimedOperation], location: &str) {
     let mut outputs = Vec::new();
     for read in reads {
         if let Value::Missing { output } = &read.value {
@@ -62,12 +62,12 @@ fn warn_of_missing_values(reads: &[&TimedOperation], location: &str) {
 }
 
 /// Reads that wait for the machine or for one another miss the moments in which the store is slow.
-pub(super) fn warn_of_late_reads(measurement: &Measurement) {
-    let due = measurement.due_reads;
-    let late = due.saturating_sub(measurement.punctual_reads);
+pub(super) fn warn_late_reads(measurement: &Measurement) {
+    let due = measurement.scheduled_reads;
+    let late = due.saturating_sub(measurement.on_time_reads);
 
     // A single read can be late on any machine, or be cut off by a signal.
-    if late > 1 && late as f64 > due as f64 * TOLERATED_LATE_SHARE {
+    if late > 1 && late as f64 > due as f64 * MAX_LATE_FRACTION {
         print_message(&format!(
             "warning: {late} of {due} reads were late or not sent, so the results may be wrong\n  \
              = note: this machine is too busy, or --get takes more than {READERS} times \
@@ -77,7 +77,7 @@ pub(super) fn warn_of_late_reads(measurement: &Measurement) {
 }
 
 /// Writes run one after the other, so slow ones can leave no time for the last.
-pub(super) fn warn_of_unsent_writes(measurement: &Measurement, planned: u32) {
+pub(super) fn warn_unsent_writes(measurement: &Measurement, planned: u32) {
     let sent = measurement.writes().len();
     if sent < planned as usize {
         print_message(&format!(
@@ -88,7 +88,7 @@ pub(super) fn warn_of_unsent_writes(measurement: &Measurement, planned: u32) {
 
 /// Fails if no measured write has succeeded: then no read can be stale, whatever the store does.
 pub(super) fn check_writes(measurement: &Measurement) -> Result<(), CliError> {
-    if has_response(&measurement.writes()) {
+    if any_succeeded(&measurement.writes()) {
         return Ok(());
     }
     Err(CliError::user(
@@ -99,7 +99,7 @@ pub(super) fn check_writes(measurement: &Measurement) -> Result<(), CliError> {
 /// Fails if a location has no successful read.
 pub(super) fn check_reads(measurement: &Measurement, args: &ProbeArgs) -> Result<(), CliError> {
     for get in &args.get {
-        if !has_response(&measurement.reads_at(&get.location)) {
+        if !any_succeeded(&measurement.reads_at(&get.location)) {
             return Err(CliError::user(format!(
                 "nothing was measured at {}: no read succeeded",
                 get.location
@@ -109,6 +109,6 @@ pub(super) fn check_reads(measurement: &Measurement, args: &ProbeArgs) -> Result
     Ok(())
 }
 
-fn has_response(operations: &[&TimedOperation]) -> bool {
+fn any_succeeded(operations: &[&TimedOperation]) -> bool {
     operations.iter().any(|operation| operation.end.is_ok())
 }

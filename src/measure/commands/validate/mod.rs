@@ -8,11 +8,11 @@ use std::process::ExitCode;
 
 use edgelag_cli::args::ExecutionArgs;
 use edgelag_cli::failure::{CliError, FAILED, INCONCLUSIVE};
-use edgelag_cli::folder::OutputFile;
 use edgelag_cli::output::{print_document, print_json, print_message, print_results};
 use edgelag_cli::progress::{Progress, ProgressDisplay};
+use edgelag_cli::results_dir::OutputFile;
 use edgelag_cli::signals::Signals;
-use edgelag_cli::source::{self, Loaded, Subject};
+use edgelag_cli::source::{self, InputScenario, LoadedScenario};
 use edgelag_cli::terminal::results_width;
 use edgelag_cli::{execution, input};
 use edgelag_experiment::run;
@@ -20,32 +20,32 @@ use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
 
 use crate::args::{CardFormat, ValidateArgs, aliases};
-use crate::card::{validation, validation_chart, validation_json};
+use crate::card::{validation_chart, validation_json, validation_report};
 use crate::commands::files::{is_history, print_warnings, read_measurements};
-use crate::measured::Purpose;
+use crate::measurements::ReadPurpose;
 use crate::observation::Observation;
 use crate::observations::{Observations, observations};
-use crate::validation::{Conformity, Validation, predict};
-use prediction::{Locator, Prediction};
+use crate::validation::{Validation, ValidationStatus, predictor};
+use prediction::{LocationResolver, Prediction};
 use replay::Replay;
 
 /// Prints measured and predicted values side by side. The exit code says whether they agree.
 pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
-    let mut subject = Subject::read(&args.scenario, &args.edits)?;
+    let mut subject = InputScenario::read(&args.scenario, &args.edits)?;
     input::register(&args.files);
     let chart = args.force.claim_if_given(args.chart.as_deref())?;
 
     let scenario = &subject.loaded.scenario;
     let case = only_case(scenario)?;
     let aliases = aliases(&args.location);
-    let mut locator = Locator::new(case, &aliases);
+    let mut resolver = LocationResolver::new(case, &aliases);
 
     let (histories, other_files): (Vec<PathBuf>, Vec<PathBuf>) = args
         .files
         .iter()
         .cloned()
         .partition(|path| is_history(path));
-    let files = read_measurements(&other_files, Purpose::Validation)?;
+    let files = read_measurements(&other_files, ReadPurpose::Validation)?;
     let Observations {
         values: mut observations,
         warnings,
@@ -54,7 +54,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     for observation in &mut observations {
         // A value without a location is about all locations together.
         if !observation.location.is_empty() {
-            observation.location = locator.locate(&observation.location)?;
+            observation.location = resolver.resolve(&observation.location)?;
         }
     }
 
@@ -63,8 +63,8 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let mut replay = Replay {
         scenario,
         source: &mut subject.sources[0],
-        edits: &args.edits,
-        locator: &mut locator,
+        overrides: &args.edits,
+        resolver: &mut resolver,
     };
 
     let predict_all = || -> Result<Vec<Prediction>, CliError> {
@@ -83,13 +83,13 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let predictions = predictions?;
 
     print_warnings(&warnings);
-    print_warnings(&locator.warnings());
-    let compared = Validation {
+    print_warnings(&resolver.warnings());
+    let results = Validation {
         omissions,
         ..compare(predictions)?
     };
-    write_card(args, chart.as_ref(), &subject.loaded, &compared)?;
-    Ok(exit_code(compared.verdict()))
+    write_report(args, chart.as_ref(), &subject.loaded, &results)?;
+    Ok(exit_code(results.verdict()))
 }
 
 /// Measurements name neither a case nor a namespace, so there must be no choice.
@@ -116,18 +116,18 @@ fn predict_values(
     let plan = execution::plan(args, scenario);
     let threads = execution::threads(args);
     let on_progress = |fraction| {
-        progress.add(fraction);
+        progress.advance(fraction);
         true
     };
-    let outcomes =
+    let case_trials =
         run(plan.cases, threads, plan.execution, &on_progress).map_err(CliError::from_run)?;
     source::check_traces(scenario)?;
 
-    let counterpart_of = predict(&outcomes[0]);
+    let prediction_for = predictor(&case_trials[0]);
     let mut predictions = Vec::new();
     for measured in observations {
         predictions.push(Prediction {
-            predicted: counterpart_of(&measured),
+            predicted: prediction_for(&measured),
             measured,
         });
     }
@@ -136,29 +136,29 @@ fn predict_values(
 
 /// Compares each measured value with its prediction. At least one must have a prediction.
 fn compare(predictions: Vec<Prediction>) -> Result<Validation, CliError> {
-    let mut compared = Validation::default();
+    let mut results = Validation::default();
     for prediction in predictions {
-        compared.add(prediction.measured, prediction.predicted);
+        results.add(prediction.measured, prediction.predicted);
     }
 
-    if compared.values.is_empty() {
+    if results.values.is_empty() {
         let help = "add clients that run the measured operations at the measured locations";
         return Err(
             CliError::user("the files have no value that the scenario predicts").with_help(help),
         );
     }
-    Ok(compared)
+    Ok(results)
 }
 
 /// Prints the comparison, and writes its chart if the arguments ask for one.
-fn write_card(
+fn write_report(
     args: &ValidateArgs,
     chart: Option<&OutputFile>,
-    loaded: &Loaded,
-    compared: &Validation,
+    loaded: &LoadedScenario,
+    results: &Validation,
 ) -> Result<(), CliError> {
     if let Some(chart) = chart {
-        chart.write(validation_chart(&loaded.scenario.title, compared).to_svg())?;
+        chart.write(validation_chart(&loaded.scenario.title, results).to_svg())?;
     }
 
     let title = match args.format {
@@ -166,19 +166,19 @@ fn write_card(
         CardFormat::Markdown => &loaded.scenario.title,
         _ => "",
     };
-    let card = validation(title, compared);
+    let report = validation_report(title, results);
     match args.format {
-        CardFormat::Human => print_results(&(card.to_text(results_width()) + "\n")),
-        CardFormat::Json => print_json(&validation_json(compared)),
-        CardFormat::Markdown => print_document(&card.to_markdown()),
+        CardFormat::Human => print_results(&(report.to_text(results_width()) + "\n")),
+        CardFormat::Json => print_json(&validation_json(results)),
+        CardFormat::Markdown => print_document(&report.to_markdown()),
     }
 }
 
 /// The exit code of a verdict on measurements or on a history.
-fn exit_code(verdict: Conformity) -> ExitCode {
+fn exit_code(verdict: ValidationStatus) -> ExitCode {
     match verdict {
-        Conformity::Pass => ExitCode::SUCCESS,
-        Conformity::Fail => ExitCode::from(FAILED),
-        Conformity::Inconclusive => ExitCode::from(INCONCLUSIVE),
+        ValidationStatus::Pass => ExitCode::SUCCESS,
+        ValidationStatus::Fail => ExitCode::from(FAILED),
+        ValidationStatus::Inconclusive => ExitCode::from(INCONCLUSIVE),
     }
 }

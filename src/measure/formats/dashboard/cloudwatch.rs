@@ -6,12 +6,12 @@ use serde::Deserialize;
 
 use edgelag_base::dist::PercentileKey;
 
-use super::windows::{Measure, Weight, Window, Windows};
-use crate::error::Defect;
-use crate::measured::{Group, Measured, Operation};
-use crate::reading::{Format, Input, Reading};
+use super::windows::{DashboardMetric, Weight, Window, Windows};
+use crate::error::FormatError;
+use crate::measurements::{Measurements, Operation, RequestGroup};
+use crate::parsed_file::{Format, Input, ParsedFile};
 use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
-use crate::text::{Skip, json};
+use crate::text::{SkipReason, json};
 
 pub(in crate::formats) const FORMAT: Format = Format {
     name: "CloudWatch",
@@ -46,27 +46,30 @@ enum TimeUnit {
     Microseconds,
 }
 
-fn read(input: &Input) -> Result<Reading, Defect> {
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     let mut windows = Windows::default();
     let mut has_unused = false;
     let lines = json::read_values(input.text, |statistics: Statistics| {
         for point in &statistics.datapoints {
-            windows.add(Group::anywhere(Operation::Any), point.window()?);
+            windows.add(
+                RequestGroup::without_location(Operation::Any),
+                point.window()?,
+            );
             has_unused |= point.minimum.or(point.maximum).or(point.sum).is_some();
         }
         Ok(())
     })?;
 
-    let mut measured = Measured::default();
+    let mut measurements = Measurements::default();
     if has_unused {
-        measured.leave_out("`Minimum`, `Maximum` and `Sum` are not used".to_owned());
+        measurements.record_omission("`Minimum`, `Maximum` and `Sum` are not used".to_owned());
     }
-    windows.add_to(&mut measured, input.purpose)?;
-    Ok(Reading::new(lines, measured))
+    windows.add_to(&mut measurements, input.purpose)?;
+    Ok(ParsedFile::new(lines, measurements))
 }
 
 impl Datapoint {
-    fn window(&self) -> Result<Window, Skip> {
+    fn window(&self) -> Result<Window, SkipReason> {
         let unit = match self.unit {
             TimeUnit::Seconds => SECOND,
             TimeUnit::Milliseconds => MILLISECOND,
@@ -74,12 +77,15 @@ impl Datapoint {
         };
 
         let mut values = BTreeMap::new();
-        values.extend(self.average.map(|mean| (Measure::Mean, mean * unit)));
+        values.extend(
+            self.average
+                .map(|mean| (DashboardMetric::Mean, mean * unit)),
+        );
         for (name, value) in &self.extended_statistics {
-            let Some(PercentileKey::At(share)) = PercentileKey::parse(name) else {
-                return Err(Skip::invalid(name, "a percentile below p100"));
+            let Some(PercentileKey::At(q)) = PercentileKey::parse(name) else {
+                return Err(SkipReason::invalid(name, "a percentile below p100"));
             };
-            values.insert(Measure::percentile(share), value * unit);
+            values.insert(DashboardMetric::percentile(q), value * unit);
         }
         if !values
             .values()
@@ -87,7 +93,9 @@ impl Datapoint {
             .chain(self.sample_count)
             .all(is_amount)
         {
-            return Err(Skip::unreadable("a statistic is negative or too large"));
+            return Err(SkipReason::unreadable(
+                "a statistic is negative or too large",
+            ));
         }
 
         let weight = self.sample_count.map_or(Weight::Unknown, Weight::Count);
@@ -96,7 +104,7 @@ impl Datapoint {
             weight,
             ..Window::default()
         };
-        window.check()?;
+        window.validate()?;
         Ok(window)
     }
 }

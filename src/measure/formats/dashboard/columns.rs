@@ -5,9 +5,9 @@ use itertools::Itertools;
 
 use edgelag_base::dist::PercentileKey;
 
-use super::windows::Measure;
-use crate::measured::Operation;
-use crate::text::Skip;
+use super::windows::DashboardMetric;
+use crate::measurements::Operation;
+use crate::text::SkipReason;
 use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
 use crate::text::table::words;
 
@@ -20,32 +20,32 @@ pub(super) enum Column {
     Instance,
     /// When the row was measured.
     Date,
-    Requests(Scale),
+    Requests(CountUnit),
     /// Bare numbers count in `unit` nanoseconds. `GET p99` names its operation.
-    Time {
-        measure: Measure,
+    Latency {
+        metric: DashboardMetric,
         operation: Option<Operation>,
         unit: Option<f64>,
     },
     /// Some of the requests, such as the hits.
-    Part(Measure, Scale),
+    Subset(DashboardMetric, CountUnit),
     Unknown,
 }
 
 /// What a number of requests is.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub(super) enum Scale {
+pub(super) enum CountUnit {
     Count,
     /// Per this many seconds.
     Per(f64),
-    Share,
+    Fraction,
     Percent,
 }
 
 impl Column {
     /// The name is in lower case.
-    pub(super) fn named(name: &str) -> Column {
-        let name = with_decimal_points(name)
+    pub(super) fn from_header(name: &str) -> Column {
+        let name = restore_decimal_points(name)
             .replace('/', " per ")
             .replace('%', " percent ");
         let words: Vec<&str> = words(&name).collect();
@@ -57,15 +57,15 @@ impl Column {
             ["operation" | "op" | "method" | "command" | "verb"] => Column::Operation,
             ["instance" | "host" | "pod" | "node" | "server"] => Column::Instance,
             ["time" | "timestamp" | "date" | "datetime" | "window"] => Column::Date,
-            _ => Column::from_time(&words)
-                .or_else(|| Column::from_requests(&words))
+            _ => Column::parse_latency(&words)
+                .or_else(|| Column::parse_requests(&words))
                 .unwrap_or(Column::Unknown),
         }
     }
 
     /// One statistic, and at most one operation and one unit: `GET latency p99 (ms)`.
-    fn from_time(words: &[&str]) -> Option<Column> {
-        const NEUTRAL: [&str; 8] = [
+    fn parse_latency(words: &[&str]) -> Option<Column> {
+        const FILLER_WORDS: [&str; 8] = [
             "latency",
             "time",
             "duration",
@@ -76,41 +76,41 @@ impl Column {
             "quantile",
         ];
 
-        let mut measures = Vec::new();
+        let mut metrics = Vec::new();
         let mut operations = Vec::new();
         let mut units = Vec::new();
-        for word in words.iter().filter(|word| !NEUTRAL.contains(word)) {
-            if let Some(measure) = measure_of_time(word) {
-                measures.push(measure);
-            } else if let Some(unit) = unit_named(word) {
+        for word in words.iter().filter(|word| !FILLER_WORDS.contains(word)) {
+            if let Some(metric) = parse_statistic(word) {
+                metrics.push(metric);
+            } else if let Some(unit) = parse_time_unit(word) {
                 units.push(unit);
             } else {
-                match Operation::named(word.trim_end_matches('s')) {
+                match Operation::from_name(word.trim_end_matches('s')) {
                     Operation::Any => return None,
                     operation => operations.push(operation),
                 }
             }
         }
 
-        Some(Column::Time {
-            measure: measures.into_iter().exactly_one().ok()?,
+        Some(Column::Latency {
+            metric: metrics.into_iter().exactly_one().ok()?,
             operation: operations.into_iter().at_most_one().ok()?,
             unit: units.into_iter().at_most_one().ok()?,
         })
     }
 
     /// Which requests, and then how they are counted: `cache hit ratio (%)`, `requests/min`.
-    fn from_requests(words: &[&str]) -> Option<Column> {
-        let (part, rest) = match words {
+    fn parse_requests(words: &[&str]) -> Option<Column> {
+        let (subset, rest) = match words {
             ["cache", "hit" | "hits", rest @ ..] | ["hit" | "hits", rest @ ..] => {
-                (Some(Measure::HitRatio), rest)
+                (Some(DashboardMetric::HitRatio), rest)
             }
-            ["stale", rest @ ..] => (Some(Measure::StaleRate), rest),
+            ["stale", rest @ ..] => (Some(DashboardMetric::StaleRate), rest),
             [
                 "error" | "errors" | "failed" | "failure" | "failures",
                 rest @ ..,
-            ] => (Some(Measure::ErrorRate), rest),
-            ["origin", rest @ ..] => (Some(Measure::OriginRequests), rest),
+            ] => (Some(DashboardMetric::ErrorRate), rest),
+            ["origin", rest @ ..] => (Some(DashboardMetric::OriginRequests), rest),
             [] => return None,
             _ => (None, words),
         };
@@ -122,59 +122,64 @@ impl Column {
             _ => rest,
         };
 
-        let is_share = part.is_some_and(|part| part != Measure::OriginRequests);
+        let allows_fraction =
+            subset.is_some_and(|subset| subset != DashboardMetric::OriginRequests);
         let scale = match rest {
-            [] | ["count" | "n"] => Scale::Count,
-            ["rate" | "ratio" | "share" | "fraction"] if is_share => Scale::Share,
-            ["rate" | "ratio" | "share", "percent" | "pct"] | ["percent" | "pct"] if is_share => {
-                Scale::Percent
+            [] | ["count" | "n"] => CountUnit::Count,
+            ["rate" | "ratio" | "share" | "fraction"] if allows_fraction => CountUnit::Fraction,
+            ["rate" | "ratio" | "share", "percent" | "pct"] | ["percent" | "pct"]
+                if allows_fraction =>
+            {
+                CountUnit::Percent
             }
-            ["rate" | "rps" | "qps"] | ["per", "s" | "sec" | "second"] => Scale::Per(1.0),
-            ["rpm"] | ["per", "min" | "minute"] => Scale::Per(60.0),
-            ["per", "h" | "hour"] => Scale::Per(3_600.0),
-            ["per", "day"] => Scale::Per(86_400.0),
+            ["rate" | "rps" | "qps"] | ["per", "s" | "sec" | "second"] => CountUnit::Per(1.0),
+            ["rpm"] | ["per", "min" | "minute"] => CountUnit::Per(60.0),
+            ["per", "h" | "hour"] => CountUnit::Per(3_600.0),
+            ["per", "day"] => CountUnit::Per(86_400.0),
             _ => return None,
         };
-        Some(part.map_or(Column::Requests(scale), |part| Column::Part(part, scale)))
+        Some(subset.map_or(Column::Requests(scale), |subset| {
+            Column::Subset(subset, scale)
+        }))
     }
 
     /// Whether two columns would compete for the same value.
-    pub(super) fn repeats(self, other: Column) -> bool {
+    pub(super) fn conflicts_with(self, other: Column) -> bool {
         let without_unit = |column| match column {
-            Column::Time {
-                measure, operation, ..
-            } => Column::Time {
-                measure,
+            Column::Latency {
+                metric, operation, ..
+            } => Column::Latency {
+                metric,
                 operation,
                 unit: None,
             },
-            Column::Part(measure, _) => Column::Part(measure, Scale::Count),
-            Column::Requests(_) => Column::Requests(Scale::Count),
+            Column::Subset(metric, _) => Column::Subset(metric, CountUnit::Count),
+            Column::Requests(_) => Column::Requests(CountUnit::Count),
             _ => column,
         };
         without_unit(self) == without_unit(other)
             && !matches!(self, Column::Date | Column::Instance)
     }
 
-    pub(super) fn has_values(self) -> bool {
-        matches!(self, Column::Time { .. } | Column::Part(..))
+    pub(super) fn is_metric(self) -> bool {
+        matches!(self, Column::Latency { .. } | Column::Subset(..))
     }
 }
 
 /// Names often can't contain a point, so p99.9 becomes `p99_9`.
-fn with_decimal_points(name: &str) -> String {
-    let mut joined = name.to_owned();
-    for (at, _) in name.match_indices('_') {
+fn restore_decimal_points(name: &str) -> String {
+    let mut restored = name.to_owned();
+    for (index, _) in name.match_indices('_') {
         let is_digit = |c: char| c.is_ascii_digit();
-        if name[..at].ends_with(is_digit) && name[at + 1..].starts_with(is_digit) {
-            joined.replace_range(at..=at, ".");
+        if name[..index].ends_with(is_digit) && name[index + 1..].starts_with(is_digit) {
+            restored.replace_range(index..=index, ".");
         }
     }
-    joined
+    restored
 }
 
 /// In nanoseconds.
-fn unit_named(word: &str) -> Option<f64> {
+fn parse_time_unit(word: &str) -> Option<f64> {
     Some(match word {
         "s" | "sec" | "secs" | "seconds" => SECOND,
         "ms" | "msec" | "millis" | "milliseconds" => MILLISECOND,
@@ -186,7 +191,7 @@ fn unit_named(word: &str) -> Option<f64> {
 }
 
 /// `p99`, `99th`, `median`, `avg`, or `0.99` as a label of Prometheus.
-fn measure_of_time(word: &str) -> Option<Measure> {
+fn parse_statistic(word: &str) -> Option<DashboardMetric> {
     let name = match word {
         "median" => "p50".to_owned(),
         "avg" | "average" => "mean".to_owned(),
@@ -198,39 +203,39 @@ fn measure_of_time(word: &str) -> Option<Measure> {
     };
 
     Some(match PercentileKey::parse(&name)? {
-        PercentileKey::At(share) => Measure::percentile(share),
-        PercentileKey::Mean => Measure::Mean,
+        PercentileKey::At(q) => DashboardMetric::percentile(q),
+        PercentileKey::Mean => DashboardMetric::Mean,
     })
 }
 
 /// The requests in a cell, such as `8 req/s`, `1.2K`, `97%` or `1e3`.
 #[derive(Clone, Copy)]
-pub(super) enum Amount {
+pub(super) enum RequestAmount {
     Count(f64),
     PerSecond(f64),
-    Share(f64),
+    Fraction(f64),
 }
 
-impl Amount {
-    fn new(value: f64, scale: Scale) -> Amount {
+impl RequestAmount {
+    fn new(value: f64, scale: CountUnit) -> RequestAmount {
         match scale {
-            Scale::Count => Amount::Count(value),
-            Scale::Per(seconds) => Amount::PerSecond(value / seconds),
-            Scale::Share => Amount::Share(value),
-            Scale::Percent => Amount::Share(value / 100.0),
+            CountUnit::Count => RequestAmount::Count(value),
+            CountUnit::Per(seconds) => RequestAmount::PerSecond(value / seconds),
+            CountUnit::Fraction => RequestAmount::Fraction(value),
+            CountUnit::Percent => RequestAmount::Fraction(value / 100.0),
         }
     }
 
     /// The cell has a decimal point, if any, and no separators. A bare number has the `scale` of its
     /// column.
-    pub(super) fn parse(cell: &str, scale: Scale) -> Result<Amount, Skip> {
-        let invalid = || Skip::invalid(cell, "a number");
+    pub(super) fn parse(cell: &str, scale: CountUnit) -> Result<RequestAmount, SkipReason> {
+        let invalid = || SkipReason::invalid(cell, "a number");
         let end = cell.find(|c: char| !c.is_ascii_digit() && c != '.');
         let (digits, rest) = cell.split_at(end.unwrap_or(cell.len()));
         if let Ok(value) = cell.parse()
             && is_amount(value)
         {
-            return Ok(Amount::new(value, scale));
+            return Ok(RequestAmount::new(value, scale));
         }
 
         let rest = rest.trim_start();
@@ -241,8 +246,8 @@ impl Amount {
         };
         let scale = match rest.trim_start() {
             "" => scale,
-            "%" => Scale::Percent,
-            "/s" | "req/s" | "ops/s" | "rps" | "qps" | "rd/s" => Scale::Per(1.0),
+            "%" => CountUnit::Percent,
+            "/s" | "req/s" | "ops/s" | "rps" | "qps" | "rd/s" => CountUnit::Per(1.0),
             _ => return Err(invalid()),
         };
 
@@ -250,6 +255,6 @@ impl Amount {
         if !is_amount(value) {
             return Err(invalid());
         }
-        Ok(Amount::new(value, scale))
+        Ok(RequestAmount::new(value, scale))
     }
 }

@@ -1,6 +1,6 @@
 //! Whether `1,200` is 1200 or 1.2. Dashboards write numbers in the language of their user.
 
-use crate::text::{Skip, excerpt};
+use crate::text::{SkipReason, excerpt};
 
 /// What stands before the fraction of a number. The other one separates thousands.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -12,7 +12,7 @@ pub(super) enum DecimalMark {
 impl DecimalMark {
     /// The only mark with which the number in a cell is valid; `None` if it is with both or
     /// neither.
-    pub(super) fn shown_by(cell: &str) -> Option<DecimalMark> {
+    pub(super) fn infer(cell: &str) -> Option<DecimalMark> {
         let with_point = DecimalMark::Point.rewrite(cell);
         let with_comma = DecimalMark::Comma.rewrite(cell);
         match (with_point, with_comma) {
@@ -36,8 +36,8 @@ impl DecimalMark {
         }
 
         if let Some((first, rest)) = whole.split_once(separator) {
-            let begins_well = (1..=3).contains(&first.len()) && !first.starts_with('0');
-            if !begins_well || rest.split(separator).any(|group| group.len() != 3) {
+            let is_valid_first_group = (1..=3).contains(&first.len()) && !first.starts_with('0');
+            if !is_valid_first_group || rest.split(separator).any(|group| group.len() != 3) {
                 return None;
             }
         }
@@ -47,13 +47,16 @@ impl DecimalMark {
 
 /// A cell with a decimal point and no separators. If the cell does not show its mark, that of its
 /// table decides. Without either, a point is a decimal point, and a comma is rejected.
-pub(super) fn plain(cell: &str, of_table: Option<DecimalMark>) -> Result<String, Skip> {
-    let mark = DecimalMark::shown_by(cell).or(of_table);
+pub(super) fn normalize_number(
+    cell: &str,
+    table_mark: Option<DecimalMark>,
+) -> Result<String, SkipReason> {
+    let mark = DecimalMark::infer(cell).or(table_mark);
     let text = mark.unwrap_or(DecimalMark::Point).rewrite(cell);
-    let text = text.ok_or_else(|| Skip::invalid(cell, "a number"))?;
+    let text = text.ok_or_else(|| SkipReason::invalid(cell, "a number"))?;
 
     if mark.is_none() && cell.contains(',') && !text.contains(',') {
-        return Err(Skip::unreadable(format!(
+        return Err(SkipReason::unreadable(format!(
             "the comma in `{}` is ambiguous; write `{}` or `{}`",
             excerpt(cell),
             excerpt(&text),

@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use super::columns::{Amount, Column, Scale};
-use super::decimal_mark::{DecimalMark, plain};
-use super::windows::{Measure, Weight, Window, Windows};
-use crate::error::Defect;
-use crate::measured::{Group, Measured, Operation};
-use crate::reading::{Format, Input, Reading};
+use super::columns::{Column, CountUnit, RequestAmount};
+use super::decimal_mark::{DecimalMark, normalize_number};
+use super::windows::{DashboardMetric, Weight, Window, Windows};
+use crate::error::FormatError;
+use crate::measurements::{Measurements, Operation, RequestGroup};
+use crate::parsed_file::{Format, Input, ParsedFile};
 use crate::text::number::{SECOND, duration};
 use crate::text::table::{Row, Table};
-use crate::text::{Skip, excerpt};
+use crate::text::{SkipReason, excerpt};
 
 pub(in crate::formats) const FORMAT: Format = Format {
     name: "dashboard table",
@@ -21,7 +21,7 @@ pub(in crate::formats) const FORMAT: Format = Format {
             table
                 .columns
                 .iter()
-                .any(|name| Column::named(name).has_values())
+                .any(|name| Column::from_header(name).is_metric())
         })
     },
     read,
@@ -32,21 +32,21 @@ const MAX_COLUMNS: usize = 200;
 /// What stands in a cell that was not measured.
 const MISSING: [&str; 6] = ["", "-", "–", "n/a", "N/A", "null"];
 
-fn read(input: &Input) -> Result<Reading, Defect> {
-    let table = Table::new(input.text).ok_or(Defect::Empty)?;
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
+    let table = Table::new(input.text).ok_or(FormatError::Empty)?;
     if table.columns.len() > MAX_COLUMNS {
-        return Err(Defect::Invalid(format!(
+        return Err(FormatError::Invalid(format!(
             "it has more than {MAX_COLUMNS} columns"
         )));
     }
 
-    let mut measured = Measured::default();
-    let layout = Layout::new(&table, &mut measured)?;
+    let mut measurements = Measurements::default();
+    let layout = Layout::new(&table, &mut measurements)?;
     let mut windows = Windows::default();
     let lines = table.read_rows(|row| layout.add(row, &mut windows));
 
-    windows.add_to(&mut measured, input.purpose)?;
-    Ok(Reading::new(lines, measured))
+    windows.add_to(&mut measurements, input.purpose)?;
+    Ok(ParsedFile::new(lines, measurements))
 }
 
 /// The meaning of each column.
@@ -57,15 +57,15 @@ struct Layout {
 }
 
 impl Layout {
-    fn new(table: &Table, measured: &mut Measured) -> Result<Layout, Defect> {
+    fn new(table: &Table, measurements: &mut Measurements) -> Result<Layout, FormatError> {
         let mut columns: Vec<Column> = Vec::new();
         let mut unused = Vec::new();
         for name in &table.columns {
-            let mut column = Column::named(name);
-            if columns.iter().any(|earlier| earlier.repeats(column)) {
-                if column.has_values() {
+            let mut column = Column::from_header(name);
+            if columns.iter().any(|earlier| earlier.conflicts_with(column)) {
+                if column.is_metric() {
                     let name = excerpt(name);
-                    return Err(Defect::Invalid(format!(
+                    return Err(FormatError::Invalid(format!(
                         "the column `{name}` has the same metric as an earlier one; give each \
                          location a row"
                     )));
@@ -80,10 +80,11 @@ impl Layout {
         }
 
         if !unused.is_empty() {
-            measured.leave_out(format!("these columns are not used: {}", unused.join(", ")));
+            measurements
+                .record_omission(format!("these columns are not used: {}", unused.join(", ")));
         }
         Ok(Layout {
-            decimal_mark: decimal_mark(table, &columns),
+            decimal_mark: infer_decimal_mark(table, &columns),
             columns,
         })
     }
@@ -95,16 +96,16 @@ impl Layout {
     }
 
     /// The text in the columns with this meaning; empty if there is none.
-    fn text(&self, row: Row, wanted: Column) -> String {
+    fn text(&self, row: Row, kind: Column) -> String {
         self.cells(row)
-            .filter(|&(column, _)| column == wanted)
+            .filter(|&(column, _)| column == kind)
             .map(|(_, cell)| cell)
             .join(" ")
     }
 
-    fn add(&self, row: Row, windows: &mut Windows) -> Result<(), Skip> {
+    fn add(&self, row: Row, windows: &mut Windows) -> Result<(), SkipReason> {
         let operation = self.operation(row)?;
-        let empty = Window {
+        let template = Window {
             date: self.text(row, Column::Date),
             instance: self.text(row, Column::Instance),
             method: self.text(row, Column::Operation),
@@ -113,78 +114,84 @@ impl Layout {
             values: BTreeMap::new(),
         };
         let location_name = self.text(row, Column::Location);
-        if let Some(total) = [&empty.instance, &location_name]
+        if let Some(total) = [&template.instance, &location_name]
             .into_iter()
-            .find(|it| is_total(it))
+            .find(|name| is_total(name))
         {
-            return Err(Skip::invalid(total, "one instance or location"));
+            return Err(SkipReason::invalid(total, "one instance or location"));
         }
 
         // A column can name an operation of its own, but the traffic of the row counts once.
-        let mut by_operation = BTreeMap::from([(operation, empty.clone())]);
+        let mut by_operation = BTreeMap::from([(operation, template.clone())]);
         for (column, cell) in self.cells(row) {
-            let (own, measure, value) = match column {
-                Column::Time {
-                    measure,
+            let (column_operation, metric, value) = match column {
+                Column::Latency {
+                    metric,
                     operation,
                     unit,
-                } => (operation, measure, self.nanos(cell, unit)?),
-                Column::Part(measure, scale) => (
+                } => (operation, metric, self.nanos(cell, unit)?),
+                Column::Subset(metric, scale) => (
                     None,
-                    measure,
-                    self.part(cell, measure, scale, empty.weight)?,
+                    metric,
+                    self.parse_subset(cell, metric, scale, template.weight)?,
                 ),
                 _ => continue,
             };
             let window = by_operation
-                .entry(own.unwrap_or(operation))
+                .entry(column_operation.unwrap_or(operation))
                 .or_insert_with(|| Window {
                     repeats_traffic: true,
-                    ..empty.clone()
+                    ..template.clone()
                 });
-            if window.values.insert(measure, value).is_some() {
-                return Err(Skip::unreadable("two columns have the same metric"));
+            if window.values.insert(metric, value).is_some() {
+                return Err(SkipReason::unreadable("two columns have the same metric"));
             }
         }
 
         for window in by_operation.values() {
-            window.check()?;
+            window.validate()?;
         }
         for (operation, window) in by_operation {
-            windows.add(Group::new(Some(&location_name), operation), window);
+            windows.add(RequestGroup::new(Some(&location_name), operation), window);
         }
         Ok(())
     }
 
-    fn operation(&self, row: Row) -> Result<Operation, Skip> {
+    fn operation(&self, row: Row) -> Result<Operation, SkipReason> {
         let cell = &self.text(row, Column::Operation);
         let word = cell.split(' ').next().unwrap_or_default();
-        let operation = Operation::named(word.trim_end_matches('s'));
-        match Operation::named(word).min(operation) {
+        let operation = Operation::from_name(word.trim_end_matches('s'));
+        match Operation::from_name(word).min(operation) {
             Operation::Any if !cell.is_empty() && !is_total(cell) => {
-                Err(Skip::invalid(cell, "a read or a write"))
+                Err(SkipReason::invalid(cell, "a read or a write"))
             }
             operation => Ok(operation),
         }
     }
 
-    fn weight(&self, row: Row) -> Result<Weight, Skip> {
+    fn weight(&self, row: Row) -> Result<Weight, SkipReason> {
         for (column, cell) in self.cells(row) {
             if let Column::Requests(scale) = column {
-                return match Amount::parse(&plain(cell, self.decimal_mark)?, scale)? {
-                    Amount::Count(count) => Ok(Weight::Count(count)),
-                    Amount::PerSecond(rate) => Ok(Weight::Rate(rate)),
-                    Amount::Share(_) => Err(Skip::invalid(cell, "a request count")),
+                return match RequestAmount::parse(
+                    &normalize_number(cell, self.decimal_mark)?,
+                    scale,
+                )? {
+                    RequestAmount::Count(count) => Ok(Weight::Count(count)),
+                    RequestAmount::PerSecond(rate) => Ok(Weight::Rate(rate)),
+                    RequestAmount::Fraction(_) => Err(SkipReason::invalid(cell, "a request count")),
                 };
             }
         }
         Ok(Weight::Unknown)
     }
 
-    fn nanos(&self, cell: &str, unit: Option<f64>) -> Result<f64, Skip> {
-        let nanos = duration(&plain(cell, self.decimal_mark)?, unit.unwrap_or(SECOND))?;
+    fn nanos(&self, cell: &str, unit: Option<f64>) -> Result<f64, SkipReason> {
+        let nanos = duration(
+            &normalize_number(cell, self.decimal_mark)?,
+            unit.unwrap_or(SECOND),
+        )?;
         if unit.is_none() && nanos > 0.0 && !cell.ends_with(char::is_alphabetic) {
-            return Err(Skip::invalid(
+            return Err(SkipReason::invalid(
                 cell,
                 "a time with a unit; name its column like `p99_ms`",
             ));
@@ -194,24 +201,35 @@ impl Layout {
 
     /// The origin requests per second in a cell, or for other measures their share of `all`
     /// requests.
-    fn part(&self, cell: &str, measure: Measure, scale: Scale, all: Weight) -> Result<f64, Skip> {
-        let amount = Amount::parse(&plain(cell, self.decimal_mark)?, scale)?;
-        if measure == Measure::OriginRequests {
+    fn parse_subset(
+        &self,
+        cell: &str,
+        metric: DashboardMetric,
+        scale: CountUnit,
+        total: Weight,
+    ) -> Result<f64, SkipReason> {
+        let amount = RequestAmount::parse(&normalize_number(cell, self.decimal_mark)?, scale)?;
+        if metric == DashboardMetric::OriginRequests {
             return match amount {
-                Amount::PerSecond(rate) => Ok(rate),
-                _ => Err(Skip::invalid(cell, "a rate; name its column `origin_rps`")),
+                RequestAmount::PerSecond(rate) => Ok(rate),
+                _ => Err(SkipReason::invalid(
+                    cell,
+                    "a rate; name its column `origin_rps`",
+                )),
             };
         }
 
-        let share = match (amount, all) {
-            (Amount::Count(0.0) | Amount::PerSecond(0.0), _) => Some(0.0),
-            (Amount::Share(share), _) => Some(share),
-            (Amount::Count(part), Weight::Count(all)) if part.fract() == 0.0 => Some(part / all),
-            (Amount::PerSecond(part), Weight::Rate(all)) => Some(part / all),
+        let fraction = match (amount, total) {
+            (RequestAmount::Count(0.0) | RequestAmount::PerSecond(0.0), _) => Some(0.0),
+            (RequestAmount::Fraction(fraction), _) => Some(fraction),
+            (RequestAmount::Count(part), Weight::Count(total)) if part.fract() == 0.0 => {
+                Some(part / total)
+            }
+            (RequestAmount::PerSecond(part), Weight::Rate(total)) => Some(part / total),
             _ => None,
         };
-        share.filter(|&share| share <= 1.0).ok_or_else(|| {
-            Skip::invalid(
+        fraction.filter(|&fraction| fraction <= 1.0).ok_or_else(|| {
+            SkipReason::invalid(
                 cell,
                 "a fraction of the row's requests; name its column like `hit_ratio` or `hit_pct`",
             )
@@ -226,16 +244,16 @@ fn is_total(cell: &str) -> bool {
 }
 
 /// The mark on which all numbers of a table agree.
-fn decimal_mark(table: &Table, columns: &[Column]) -> Option<DecimalMark> {
+fn infer_decimal_mark(table: &Table, columns: &[Column]) -> Option<DecimalMark> {
     let mut marks = BTreeSet::new();
     let mut has_count_with_comma = false;
     table.read_rows(|row| {
         for (&column, cell) in columns.iter().zip(row.fields) {
-            if column.has_values() || matches!(column, Column::Requests(_)) {
-                marks.extend(DecimalMark::shown_by(cell));
+            if column.is_metric() || matches!(column, Column::Requests(_)) {
+                marks.extend(DecimalMark::infer(cell));
             }
             let is_bare = cell.ends_with(|c: char| c.is_ascii_digit());
-            let is_count = column == Column::Requests(Scale::Count) && is_bare;
+            let is_count = column == Column::Requests(CountUnit::Count) && is_bare;
             has_count_with_comma |= is_count && cell.contains(',');
         }
         Ok(())

@@ -9,15 +9,17 @@ use edgelag_model::case::MetricName;
 use edgelag_model::workload::parse_date_time;
 
 use crate::distribution::{Distribution, Quantile};
-use crate::error::Defect;
-use crate::measured::{Group, Measured, Operation, Purpose, TimeKind, Times, Traffic};
-use crate::observation::{Observation, plain_estimate, share_estimate};
+use crate::error::FormatError;
+use crate::measurements::{
+    Latencies, Measurements, Operation, ReadPurpose, RequestGroup, TimeKind, Traffic,
+};
+use crate::observation::{Observation, point_estimate, proportion_estimate};
 use crate::text::number::{SECOND, mean_far_from_median, rounded};
-use crate::text::{Skip, excerpt};
+use crate::text::{SkipReason, excerpt};
 
 /// What a dashboard shows.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum Measure {
+pub(super) enum DashboardMetric {
     /// A time in nanoseconds, which this many millionths of the requests do not exceed.
     Percentile(u32),
     /// A time in nanoseconds.
@@ -29,11 +31,11 @@ pub(super) enum Measure {
     OriginRequests,
 }
 
-impl Measure {
+impl DashboardMetric {
     const MILLION: f64 = 1e6;
 
-    pub(super) fn percentile(share: f64) -> Measure {
-        Measure::Percentile((share * Measure::MILLION).round() as u32)
+    pub(super) fn percentile(q: f64) -> DashboardMetric {
+        DashboardMetric::Percentile((q * DashboardMetric::MILLION).round() as u32)
     }
 }
 
@@ -71,7 +73,7 @@ pub(super) struct Window {
     pub(super) instance: String,
     /// The operation as it is written; `GET` and `HEAD` are in the same group.
     pub(super) method: String,
-    pub(super) values: BTreeMap<Measure, f64>,
+    pub(super) values: BTreeMap<DashboardMetric, f64>,
     pub(super) weight: Weight,
     /// Whether another window of the same row adds this weight to the traffic.
     pub(super) repeats_traffic: bool,
@@ -79,13 +81,18 @@ pub(super) struct Window {
 
 impl Window {
     /// A column in another unit, or a swapped one, shows as percentiles that fall.
-    pub(super) fn check(&self) -> Result<(), Skip> {
-        let percentiles = self.values.range(..Measure::Mean).map(|(_, nanos)| nanos);
+    pub(super) fn validate(&self) -> Result<(), SkipReason> {
+        let percentiles = self
+            .values
+            .range(..DashboardMetric::Mean)
+            .map(|(_, nanos)| nanos);
         if !percentiles.is_sorted() {
-            return Err(Skip::unreadable("a percentile is below a lower one"));
+            return Err(SkipReason::unreadable("a percentile is below a lower one"));
         }
         if self.is_idle() && self.values.values().any(|&value| value > 0.0) {
-            return Err(Skip::unreadable("the row has values, but no requests"));
+            return Err(SkipReason::unreadable(
+                "the row has values, but no requests",
+            ));
         }
         Ok(())
     }
@@ -113,38 +120,42 @@ impl Window {
 
 #[derive(Default)]
 pub(super) struct Windows {
-    by_group: BTreeMap<Group, Vec<Window>>,
+    by_group: BTreeMap<RequestGroup, Vec<Window>>,
 }
 
 impl Windows {
-    pub(super) fn add(&mut self, group: Group, window: Window) {
+    pub(super) fn add(&mut self, group: RequestGroup, window: Window) {
         self.by_group.entry(group).or_default().push(window);
     }
 
-    pub(super) fn add_to(self, measured: &mut Measured, purpose: Purpose) -> Result<(), Defect> {
-        if purpose == Purpose::Calibration {
-            self.add_traffic(measured)?;
+    pub(super) fn add_to(
+        self,
+        measurements: &mut Measurements,
+        purpose: ReadPurpose,
+    ) -> Result<(), FormatError> {
+        if purpose == ReadPurpose::Calibration {
+            self.add_traffic(measurements)?;
         }
 
         for (group, mut windows) in self.by_group {
             let seconds = seconds_per_window(&windows);
             windows.retain(|window| !window.is_idle() && !window.values.is_empty());
             match purpose {
-                Purpose::Calibration => add_averages(group, &windows, measured),
-                Purpose::Validation => add_each(&group, &windows, seconds, measured)?,
+                ReadPurpose::Calibration => add_averages(group, &windows, measurements),
+                ReadPurpose::Validation => add_per_window(&group, &windows, seconds, measurements)?,
             }
         }
         Ok(())
     }
 
-    fn add_traffic(&self, measured: &mut Measured) -> Result<(), Defect> {
+    fn add_traffic(&self, measurements: &mut Measurements) -> Result<(), FormatError> {
         let mut traffic = Traffic::for_rates();
         for (group, windows) in &self.by_group {
             let rates: Vec<f64> = sums_by_date(windows, Window::traffic)?
                 .into_values()
                 .collect();
             if let Some(averages) = mean_far_from_median(&rates) {
-                measured.warn(format!(
+                measurements.warn(format!(
                     "the traffic is uneven: the mean of the rows is {}/s, but the median is {}/s",
                     rounded(averages.mean),
                     rounded(averages.median)
@@ -154,13 +165,13 @@ impl Windows {
             let mut rate = rates.iter().sum::<f64>() / rates.len().max(1) as f64;
             // A total includes the reads and the writes, which come before it.
             if group.operation == Operation::Any
-                && let Some(counted) = traffic.by_location.get(&group.location_name)
+                && let Some(counts) = traffic.by_location.get(&group.location_name)
             {
-                rate = (rate - counted.total()).max(0.0);
+                rate = (rate - counts.total()).max(0.0);
             }
             traffic.add(group.clone(), rate);
         }
-        measured.traffic = Some(traffic);
+        measurements.traffic = Some(traffic);
         Ok(())
     }
 }
@@ -169,17 +180,20 @@ impl Windows {
 fn sums_by_date(
     windows: &[Window],
     rate: impl Fn(&Window) -> Option<f64>,
-) -> Result<BTreeMap<&str, f64>, Defect> {
+) -> Result<BTreeMap<&str, f64>, FormatError> {
     let mut sums = BTreeMap::new();
     let mut series: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
-    for (window, rate) in windows.iter().filter_map(|it| Some((it, rate(it)?))) {
+    for (window, rate) in windows
+        .iter()
+        .filter_map(|window| Some((window, rate(window)?)))
+    {
         *sums.entry(window.date.as_str()).or_default() += rate;
 
         let dates = series
             .entry((&window.instance, &window.method))
             .or_default();
         if !dates.insert(&window.date) {
-            return Err(Defect::Invalid(
+            return Err(FormatError::Invalid(
                 "several rows have a rate for the same requests; add a column `instance` to sum \
                  them, or `time` to average them"
                     .to_owned(),
@@ -190,7 +204,7 @@ fn sums_by_date(
     // Instances may come and go, but they must be sampled together.
     if series.len() > 1 && series.values().all(|dates| dates.len() < sums.len()) {
         let problem = "its instances have different times, so their rates can't be added";
-        return Err(Defect::Invalid(problem.to_owned()));
+        return Err(FormatError::Invalid(problem.to_owned()));
     }
     Ok(sums)
 }
@@ -199,55 +213,63 @@ fn sums_by_date(
 fn seconds_per_window(windows: &[Window]) -> Option<f64> {
     let dates = windows
         .iter()
-        .filter_map(|it| parse_date_time(it.date.as_bytes()));
-    let steps = dates
+        .filter_map(|window| parse_date_time(window.date.as_bytes()));
+    let gaps = dates
         .sorted()
         .dedup()
         .tuple_windows()
         .map(|(earlier, later)| later - earlier);
-    Some(steps.min()? as f64 / SECOND)
+    Some(gaps.min()? as f64 / SECOND)
 }
 
-fn add_each(
-    group: &Group,
+fn add_per_window(
+    group: &RequestGroup,
     windows: &[Window],
     seconds: Option<f64>,
-    measured: &mut Measured,
-) -> Result<(), Defect> {
+    measurements: &mut Measurements,
+) -> Result<(), FormatError> {
     let location_name = group.location_name.as_deref();
     for (nth, window) in (1..).zip(windows) {
         let row = (windows.len() > 1).then(|| window.label(nth));
         let count = window.weight.count(seconds);
 
-        for (measure, &share) in &window.values {
-            let metric = match measure {
-                Measure::StaleRate => MetricName::StaleRate,
-                Measure::HitRatio => MetricName::HitRatio,
-                Measure::ErrorRate => MetricName::ErrorRate,
-                Measure::Percentile(_) | Measure::Mean | Measure::OriginRequests => continue,
+        for (dashboard_metric, &fraction) in &window.values {
+            let metric = match dashboard_metric {
+                DashboardMetric::StaleRate => MetricName::StaleRate,
+                DashboardMetric::HitRatio => MetricName::HitRatio,
+                DashboardMetric::ErrorRate => MetricName::ErrorRate,
+                DashboardMetric::Percentile(_)
+                | DashboardMetric::Mean
+                | DashboardMetric::OriginRequests => continue,
             };
-            measured.observations.push(Observation {
-                operation: group.operation.simulated().name(),
+            measurements.observations.push(Observation {
+                operation: group.operation.to_op_kind().name(),
                 row: row.clone(),
-                ..Observation::for_reads(metric, location_name, share_estimate(share, count))
+                ..Observation::for_reads(
+                    metric,
+                    location_name,
+                    proportion_estimate(fraction, count),
+                )
             });
         }
-        measured
-            .times
-            .extend(times(&window.values, count).map(|values| Times {
-                kind: TimeKind::Unknown,
-                of: group.clone(),
-                row,
-                values,
-            }));
+        measurements
+            .latencies
+            .extend(
+                latency_distribution(&window.values, count).map(|values| Latencies {
+                    kind: TimeKind::Unknown,
+                    group: group.clone(),
+                    row,
+                    values,
+                }),
+            );
     }
 
-    let origin_requests = sums_by_date(windows, |it| {
-        it.values.get(&Measure::OriginRequests).copied()
+    let origin_requests = sums_by_date(windows, |window| {
+        window.values.get(&DashboardMetric::OriginRequests).copied()
     })?;
     for (date, &rate) in &origin_requests {
-        let estimate = plain_estimate(rate, seconds.map(|seconds| rate * seconds));
-        measured.observations.push(Observation {
+        let estimate = point_estimate(rate, seconds.map(|seconds| rate * seconds));
+        measurements.observations.push(Observation {
             row: (origin_requests.len() > 1).then(|| excerpt(date)),
             ..Observation::for_reads(MetricName::OriginRequests, location_name, estimate)
         });
@@ -255,52 +277,63 @@ fn add_each(
     Ok(())
 }
 
-fn times(values: &BTreeMap<Measure, f64>, count: Option<f64>) -> Option<Distribution> {
+fn latency_distribution(
+    values: &BTreeMap<DashboardMetric, f64>,
+    count: Option<f64>,
+) -> Option<Distribution> {
     let mut percentiles = Vec::new();
-    for (&measure, &nanos) in values {
-        if let Measure::Percentile(millionths) = measure {
+    for (&metric, &nanos) in values {
+        if let DashboardMetric::Percentile(millionths) = metric {
             percentiles.push(Quantile::new(
-                f64::from(millionths) / Measure::MILLION,
+                f64::from(millionths) / DashboardMetric::MILLION,
                 nanos,
             ));
         }
     }
-    Distribution::for_percentiles(percentiles, values.get(&Measure::Mean).copied(), count)
+    Distribution::from_percentiles(
+        percentiles,
+        values.get(&DashboardMetric::Mean).copied(),
+        count,
+    )
 }
 
 #[derive(Default)]
 struct WeightedSum {
     sum: f64,
-    weights: f64,
+    weight: f64,
 }
 
 /// Weighted by requests if all windows have them. Otherwise a window without would hardly count.
-fn add_averages(group: Group, windows: &[Window], measured: &mut Measured) {
+fn add_averages(group: RequestGroup, windows: &[Window], measurements: &mut Measurements) {
     let warning = format!(
         "the values of {} rows are averaged; for percentiles, that is an approximation",
         windows.len()
     );
-    if windows.len() > 1 && !measured.warnings.contains(&warning) {
-        measured.warn(warning);
+    if windows.len() > 1 && !measurements.warnings.contains(&warning) {
+        measurements.warn(warning);
     }
 
     let weights: Option<Vec<f64>> = windows
         .iter()
-        .map(|it| it.weight.count(Some(1.0)))
+        .map(|window| window.weight.count(Some(1.0)))
         .collect();
-    let mut sums: BTreeMap<Measure, WeightedSum> = BTreeMap::new();
-    for (position, window) in windows.iter().enumerate() {
-        let weight = weights.as_ref().map_or(1.0, |weights| weights[position]);
-        for (&measure, value) in &window.values {
-            let total = sums.entry(measure).or_default();
+    let mut sums: BTreeMap<DashboardMetric, WeightedSum> = BTreeMap::new();
+    for (index, window) in windows.iter().enumerate() {
+        let weight = weights.as_ref().map_or(1.0, |weights| weights[index]);
+        for (&metric, value) in &window.values {
+            let total = sums.entry(metric).or_default();
             total.sum += value * weight;
-            total.weights += weight;
+            total.weight += weight;
         }
     }
 
     let averages = sums
         .into_iter()
-        .map(|(measure, total)| (measure, total.sum / total.weights));
-    let count = windows.iter().map(|it| it.weight.count(None)).sum();
-    measured.add_times(TimeKind::Unknown, group, times(&averages.collect(), count));
+        .map(|(metric, total)| (metric, total.sum / total.weight));
+    let count = windows.iter().map(|window| window.weight.count(None)).sum();
+    measurements.add_latencies(
+        TimeKind::Unknown,
+        group,
+        latency_distribution(&averages.collect(), count),
+    );
 }

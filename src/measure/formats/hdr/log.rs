@@ -6,16 +6,16 @@ use itertools::Itertools;
 
 use super::encoding::Decoder;
 use crate::distribution::{Distribution, Frequency};
-use crate::measured::{Group, Measured, Operation, Purpose, TimeKind, Traffic};
-use crate::reading::{Format, Input, Reading};
+use crate::measurements::{Measurements, Operation, ReadPurpose, RequestGroup, TimeKind, Traffic};
+use crate::parsed_file::{Format, Input, ParsedFile};
 use crate::request_log::warm_up;
-use crate::text::number::{MICROSECOND, MILLISECOND, amount, median};
-use crate::text::{Skip, read_lines, sample_of_lines};
+use crate::text::number::{MICROSECOND, MILLISECOND, median, parse_amount};
+use crate::text::{SkipReason, read_lines, sample_lines};
 
 pub(in crate::formats) const FORMAT: Format = Format {
     name: "HdrHistogram log",
     recognizes: |text| {
-        sample_of_lines(text).any(|line| line.starts_with(HEADER) || line.contains(",HISTF"))
+        sample_lines(text).any(|line| line.starts_with(HEADER) || line.contains(",HISTF"))
     },
     read: |input| Ok(read(input)),
 };
@@ -28,32 +28,34 @@ struct Interval {
     /// In seconds, like `length`.
     start: f64,
     length: f64,
-    greatest_millis: f64,
+    max_millis: f64,
     /// Ascending, in a unit that the file does not name.
     samples: Vec<Frequency>,
 }
 
 impl Interval {
-    fn parse(line: &str, decoder: &mut Decoder) -> Result<Interval, Skip> {
+    fn parse(line: &str, decoder: &mut Decoder) -> Result<Interval, SkipReason> {
         let tagged = line.strip_prefix("Tag=");
         let (tag, rest) = tagged
             .and_then(|rest| rest.split_once(','))
             .unwrap_or(("", line));
-        let Some((start, length, greatest, histogram)) = rest.split(',').collect_tuple() else {
-            return Err(Skip::unreadable("the interval does not have four fields"));
+        let Some((start, length, max, histogram)) = rest.split(',').collect_tuple() else {
+            return Err(SkipReason::unreadable(
+                "the interval does not have four fields",
+            ));
         };
 
         Ok(Interval {
-            operation: Operation::named(tag),
-            start: amount(start)?,
-            length: amount(length)?,
-            greatest_millis: amount(greatest)?,
+            operation: Operation::from_name(tag),
+            start: parse_amount(start)?,
+            length: parse_amount(length)?,
+            max_millis: parse_amount(max)?,
             samples: decoder.decode(histogram.trim())?,
         })
     }
 }
 
-fn read(input: &Input) -> Reading {
+fn read(input: &Input) -> ParsedFile {
     let mut decoder = Decoder::for_file(input.text.len());
     let mut intervals = Vec::new();
     let mut seen = BTreeSet::new();
@@ -63,7 +65,7 @@ fn read(input: &Input) -> Reading {
         }
         // The time of an interval counts once, so its requests must, too.
         if seen.contains(line) {
-            return Err(Skip::Unneeded("copies of earlier intervals"));
+            return Err(SkipReason::Unneeded("copies of earlier intervals"));
         }
 
         intervals.push(Interval::parse(line, &mut decoder)?);
@@ -72,14 +74,14 @@ fn read(input: &Input) -> Reading {
     });
     intervals.sort_by(|a, b| a.start.total_cmp(&b.start));
 
-    let mut measured = Measured::default();
-    measured.note("the unit is inferred from the interval maximums, which are in ms");
-    if input.purpose == Purpose::Calibration {
-        remove_warm_up(&mut intervals, &mut measured);
+    let mut measurements = Measurements::default();
+    measurements.add_note("the unit is inferred from the interval maximums, which are in ms");
+    if input.purpose == ReadPurpose::Calibration {
+        remove_warm_up(&mut intervals, &mut measurements);
     }
 
     let unit = nanos_per_unit(&intervals);
-    let mut traffic = Traffic::during(recorded_seconds(&intervals, &mut measured));
+    let mut traffic = Traffic::for_period(recorded_seconds(&intervals, &mut measurements));
     let mut by_operation: BTreeMap<Operation, Vec<Frequency>> = BTreeMap::new();
     for interval in intervals {
         let samples = by_operation.entry(interval.operation).or_default();
@@ -90,37 +92,42 @@ fn read(input: &Input) -> Reading {
     }
 
     for (operation, samples) in by_operation {
-        let group = Group::anywhere(operation);
-        traffic.add(group.clone(), samples.iter().map(|one| one.count).sum());
-        measured.add_times(
+        let group = RequestGroup::without_location(operation);
+        traffic.add(
+            group.clone(),
+            samples.iter().map(|sample| sample.count).sum(),
+        );
+        measurements.add_latencies(
             TimeKind::Unknown,
             group,
-            Distribution::for_frequencies(samples),
+            Distribution::from_frequencies(samples),
         );
     }
-    measured.traffic = Some(traffic);
-    Reading::new(lines, measured)
+    measurements.traffic = Some(traffic);
+    ParsedFile::new(lines, measurements)
 }
 
 /// The intervals with the same start: one for each tag.
-fn by_start(intervals: &[Interval]) -> impl Iterator<Item = &[Interval]> {
+fn group_by_start(intervals: &[Interval]) -> impl Iterator<Item = &[Interval]> {
     intervals.chunk_by(|a, b| a.start == b.start)
 }
 
-fn remove_warm_up(intervals: &mut Vec<Interval>, measured: &mut Measured) {
+fn remove_warm_up(intervals: &mut Vec<Interval>, measurements: &mut Measurements) {
     let mut starts = Vec::new();
     let mut medians = Vec::new();
-    for together in by_start(intervals) {
-        let samples = together.iter().flat_map(|one| one.samples.iter().copied());
-        let times = Distribution::for_frequencies(samples.collect());
-        starts.push(together[0].start);
-        medians.push(times.map(|times| times.median()));
+    for group in group_by_start(intervals) {
+        let samples = group
+            .iter()
+            .flat_map(|interval| interval.samples.iter().copied());
+        let latencies = Distribution::from_frequencies(samples.collect());
+        starts.push(group[0].start);
+        medians.push(latencies.map(|latencies| latencies.median()));
     }
 
-    let slow = warm_up::slow_windows(&medians);
-    if slow > 0 {
-        measured.warn(warm_up::warning(starts[slow] - starts[0]));
-        intervals.retain(|interval| interval.start >= starts[slow]);
+    let warm_up_len = warm_up::slow_windows(&medians);
+    if warm_up_len > 0 {
+        measurements.warn(warm_up::warning(starts[warm_up_len] - starts[0]));
+        intervals.retain(|interval| interval.start >= starts[warm_up_len]);
     }
 }
 
@@ -128,7 +135,7 @@ fn remove_warm_up(intervals: &mut Vec<Interval>, measured: &mut Measured) {
 fn nanos_per_unit(intervals: &[Interval]) -> f64 {
     let ratios = intervals.iter().filter_map(|interval| {
         let highest = interval.samples.last()?.value;
-        (interval.greatest_millis > 0.0).then(|| highest / interval.greatest_millis)
+        (interval.max_millis > 0.0).then(|| highest / interval.max_millis)
     });
 
     match median(ratios.collect()) {
@@ -138,8 +145,8 @@ fn nanos_per_unit(intervals: &[Interval]) -> f64 {
     }
 }
 
-fn recorded_seconds(intervals: &[Interval], measured: &mut Measured) -> f64 {
-    const MAX_DIFFERENCE: f64 = 0.05;
+fn recorded_seconds(intervals: &[Interval], measurements: &mut Measurements) -> f64 {
+    const RELATIVE_TOLERANCE: f64 = 0.05;
 
     let (Some(first), Some(last)) = (intervals.first(), intervals.last()) else {
         return 0.0;
@@ -150,13 +157,13 @@ fn recorded_seconds(intervals: &[Interval], measured: &mut Measured) -> f64 {
     let mut seconds = 0.0;
     let mut end = first.start;
     for interval in intervals {
-        let own_end = interval.start + interval.length;
-        seconds += (own_end - end.max(interval.start)).max(0.0);
-        end = end.max(own_end);
+        let interval_end = interval.start + interval.length;
+        seconds += (interval_end - end.max(interval.start)).max(0.0);
+        end = end.max(interval_end);
     }
 
-    if (span - seconds).abs() > MAX_DIFFERENCE * seconds {
-        measured.warn(format!(
+    if (span - seconds).abs() > RELATIVE_TOLERANCE * seconds {
+        measurements.warn(format!(
             "the rate is based on {seconds:.0} s of intervals, but the log spans \
              {span:.0} s"
         ));

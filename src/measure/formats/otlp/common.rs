@@ -82,8 +82,8 @@ enum WrittenInteger {
 impl TryFrom<WrittenInteger> for Integer {
     type Error = std::num::ParseIntError;
 
-    fn try_from(written: WrittenInteger) -> Result<Integer, Self::Error> {
-        Ok(Integer(match written {
+    fn try_from(raw: WrittenInteger) -> Result<Integer, Self::Error> {
+        Ok(Integer(match raw {
             WrittenInteger::Signed(number) => number.into(),
             WrittenInteger::Unsigned(number) => number.into(),
             WrittenInteger::Text(text) => text.parse()?,
@@ -94,16 +94,16 @@ impl TryFrom<WrittenInteger> for Integer {
 /// A value of an enumeration, by its number or its name.
 #[derive(Deserialize)]
 #[serde(untagged, expecting = "a number or a name")]
-pub(super) enum Enumerated {
+pub(super) enum EnumValue {
     Number(u32),
     Name(String),
 }
 
-impl Enumerated {
+impl EnumValue {
     pub(super) fn is(&self, number: u32, name: &str) -> bool {
         match self {
-            Enumerated::Number(own) => *own == number,
-            Enumerated::Name(own) => own == name,
+            EnumValue::Number(value) => *value == number,
+            EnumValue::Name(value) => value == name,
         }
     }
 }

@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use serde::Deserialize;
 
-use super::common::{Attributes, Enumerated, Integer, Resource};
+use super::common::{Attributes, EnumValue, Integer, Resource};
 use crate::distribution::Frequency;
-use crate::error::Defect;
+use crate::error::FormatError;
 use crate::histograms::{Histogram, Histograms};
-use crate::measured::{Group, Measured, Operation};
+use crate::measurements::{Measurements, Operation, RequestGroup};
 use crate::outcome::{CacheStatus, Outcome};
-use crate::reading::{Format, Input, Reading};
+use crate::parsed_file::{Format, Input, ParsedFile};
 use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
-use crate::text::{Skip, excerpt, json};
+use crate::text::{SkipReason, excerpt, json};
 
 pub(in crate::formats) const FORMAT: Format = Format {
     name: "OpenTelemetry metrics",
@@ -55,7 +55,7 @@ struct Metric {
 struct HistogramData {
     #[serde(default)]
     data_points: Vec<DataPoint>,
-    aggregation_temporality: Option<Enumerated>,
+    aggregation_temporality: Option<EnumValue>,
 }
 
 #[derive(Deserialize)]
@@ -91,7 +91,7 @@ struct Export {
     latest: BTreeMap<Series, Histogram>,
 }
 
-fn read(input: &Input) -> Result<Reading, Defect> {
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     let mut export = Export {
         metric: None,
         other_metrics: BTreeSet::new(),
@@ -101,14 +101,14 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     };
     let lines = json::read_values(input.text, |batch| export.add_batch(&batch))?;
 
-    let mut measured = Measured::default();
+    let mut measurements = Measurements::default();
     match &export.metric {
-        Some(name) => measured.note(format!("times come from `{}`", excerpt(name))),
-        None => measured.note("no histogram has explicit bounds and a unit of time"),
+        Some(name) => measurements.add_note(format!("times come from `{}`", excerpt(name))),
+        None => measurements.add_note("no histogram has explicit bounds and a unit of time"),
     }
     if !export.other_metrics.is_empty() {
         let names = export.other_metrics.iter().map(|name| excerpt(name));
-        measured.leave_out(format!(
+        measurements.record_omission(format!(
             "only the first latency histogram is used, not {}",
             names.take(5).join(", ")
         ));
@@ -118,28 +118,28 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     for histogram in export.latest.into_values() {
         histograms.add(histogram);
     }
-    histograms.add_to(&mut measured, None);
-    Ok(Reading::new(lines, measured))
+    histograms.add_to(&mut measurements, None);
+    Ok(ParsedFile::new(lines, measurements))
 }
 
 impl Export {
-    fn add_batch(&mut self, batch: &Batch) -> Result<(), Skip> {
-        let mut has_times = false;
+    fn add_batch(&mut self, batch: &Batch) -> Result<(), SkipReason> {
+        let mut has_latencies = false;
         for sender in &batch.resource_metrics {
-            let next = self.resources.len();
+            let next_index = self.resources.len();
             let attributes = sender.resource.attributes.clone();
-            let index = *self.resources.entry(attributes).or_insert(next);
+            let index = *self.resources.entry(attributes).or_insert(next_index);
             let location_name = sender.resource.location_name().map(excerpt);
 
             for metric in sender.scope_metrics.iter().flat_map(|scope| &scope.metrics) {
-                has_times |= self.add_metric(metric, index, location_name.as_deref())?;
+                has_latencies |= self.add_metric(metric, index, location_name.as_deref())?;
             }
         }
 
-        if has_times {
+        if has_latencies {
             Ok(())
         } else {
-            Err(Skip::Unneeded("other metrics"))
+            Err(SkipReason::Unneeded("other metrics"))
         }
     }
 
@@ -149,7 +149,7 @@ impl Export {
         metric: &Metric,
         resource: usize,
         location_name: Option<&str>,
-    ) -> Result<bool, Skip> {
+    ) -> Result<bool, SkipReason> {
         let (Some(data), Some(unit)) = (&metric.histogram, metric.nanos_per_unit()) else {
             return Ok(false);
         };
@@ -159,7 +159,8 @@ impl Export {
         }
 
         let temporality = data.aggregation_temporality.as_ref();
-        let is_delta = temporality.is_some_and(|it| it.is(1, "AGGREGATION_TEMPORALITY_DELTA"));
+        let is_delta =
+            temporality.is_some_and(|value| value.is(1, "AGGREGATION_TEMPORALITY_DELTA"));
         for point in &data.data_points {
             let histogram = point.histogram(location_name, unit)?;
             if is_delta {
@@ -192,11 +193,12 @@ impl Metric {
 }
 
 impl DataPoint {
-    fn histogram(&self, location_name: Option<&str>, unit: f64) -> Result<Histogram, Skip> {
+    fn histogram(&self, location_name: Option<&str>, unit: f64) -> Result<Histogram, SkipReason> {
         let bounds = &self.explicit_bounds;
-        let are_valid = bounds.is_sorted() && bounds.iter().all(|bound| is_amount(bound * unit));
-        if !are_valid || self.bucket_counts.len() != bounds.len() + 1 {
-            return Err(Skip::unreadable(
+        let has_valid_bounds =
+            bounds.is_sorted() && bounds.iter().all(|bound| is_amount(bound * unit));
+        if !has_valid_bounds || self.bucket_counts.len() != bounds.len() + 1 {
+            return Err(SkipReason::unreadable(
                 "a histogram's counts do not match its bounds",
             ));
         }
@@ -206,14 +208,14 @@ impl DataPoint {
         for (bound, count) in bounds.zip(&self.bucket_counts) {
             let count = count
                 .unsigned()
-                .ok_or(Skip::unreadable("a count is negative"))?;
+                .ok_or(SkipReason::unreadable("a count is negative"))?;
             buckets.push(Frequency {
                 value: bound * unit,
                 count: count as f64,
             });
         }
 
-        let word = self.attributes.text(&[
+        let method = self.attributes.text(&[
             "http.request.method",
             "http.method",
             "db.operation.name",
@@ -224,9 +226,12 @@ impl DataPoint {
             .attributes
             .text(&["cache", "cache.status", "cache_status"]);
         Ok(Histogram {
-            group: Group::new(location_name, word.map_or(Operation::Any, Operation::named)),
+            group: RequestGroup::new(
+                location_name,
+                method.map_or(Operation::Any, Operation::from_name),
+            ),
             outcome: status.map(Outcome::from_status),
-            cache: cache.and_then(CacheStatus::named),
+            cache: cache.and_then(CacheStatus::parse),
             buckets,
             sum: self.sum.map(|sum| sum * unit).filter(|sum| sum.is_finite()),
         })

@@ -6,16 +6,16 @@ use std::rc::Rc;
 
 use serde::Deserialize;
 
-use super::common::{Attributes, Enumerated, Integer, Resource};
-use crate::aliases::{Ends, UNNAMED_CLIENT, UNNAMED_SERVER};
+use super::common::{Attributes, EnumValue, Integer, Resource};
+use crate::aliases::{Endpoints, UNNAMED_CLIENT, UNNAMED_SERVER};
 use crate::distribution::Distribution;
-use crate::error::Defect;
-use crate::measured::{Group, Measured, Operation, TimeKind};
+use crate::error::FormatError;
+use crate::measurements::{Measurements, Operation, RequestGroup, TimeKind};
 use crate::outcome::Outcome;
-use crate::reading::{Format, Input, Reading};
-use crate::request_log::{Recorder, Request, RequestLog};
+use crate::parsed_file::{Format, Input, ParsedFile};
+use crate::request_log::{LogOrigin, Request, RequestLog};
 use crate::text::number::nanos_to_seconds;
-use crate::text::{Skip, excerpt, json};
+use crate::text::{SkipReason, excerpt, json};
 
 pub(in crate::formats) const FORMAT: Format = Format {
     name: "OpenTelemetry traces",
@@ -40,12 +40,12 @@ struct ResourceSpans {
 #[derive(Deserialize)]
 struct ScopeSpans {
     #[serde(default)]
-    spans: Vec<WrittenSpan>,
+    spans: Vec<RawSpan>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct WrittenSpan {
+struct RawSpan {
     #[serde(default)]
     trace_id: String,
     span_id: String,
@@ -54,7 +54,7 @@ struct WrittenSpan {
     parent_span_id: String,
     /// `GET /item`, `SELECT table`.
     name: String,
-    kind: Option<Enumerated>,
+    kind: Option<EnumValue>,
     start_time_unix_nano: Integer,
     end_time_unix_nano: Integer,
     #[serde(default)]
@@ -65,7 +65,7 @@ struct WrittenSpan {
 
 #[derive(Default, Deserialize)]
 struct Status {
-    code: Option<Enumerated>,
+    code: Option<EnumValue>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,41 +84,41 @@ struct Span {
     outcome: Outcome,
     key: Option<String>,
     /// Seconds since 1970.
-    at: f64,
-    nanos: f64,
+    started_at: f64,
+    duration_nanos: f64,
 }
 
 type Spans = BTreeMap<SpanId, Span>;
 
-fn read(input: &Input) -> Result<Reading, Defect> {
+fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     let mut spans = Spans::new();
-    let mut repeated = 0;
+    let mut duplicates = 0;
     let lines = json::read_values(input.text, |batch: Batch| {
         for span in batch.into_spans()? {
-            repeated += usize::from(spans.insert(span.id.clone(), span).is_some());
+            duplicates += usize::from(spans.insert(span.id.clone(), span).is_some());
         }
         Ok(())
     })?;
 
-    let mut measured = Measured::default();
-    if repeated > 0 {
-        measured.warn(format!(
-            "{repeated} spans repeat earlier ones, and count once"
+    let mut measurements = Measurements::default();
+    if duplicates > 0 {
+        measurements.warn(format!(
+            "{duplicates} spans repeat earlier ones, and count once"
         ));
     }
-    add_service_times(&spans, &mut measured);
-    add_round_trips(&spans, &mut measured);
-    measured.note(
+    add_service_times(&spans, &mut measurements);
+    add_round_trips(&spans, &mut measurements);
+    measurements.add_note(
         "clocks differ, so a round trip is the smallest difference between client and server \
          durations",
     );
-    measured.note("if only a sample of the traces is kept, the rates are too low");
+    measurements.add_note("if only a sample of the traces is kept, the rates are too low");
 
-    Ok(Reading::new(lines, measured).with_requests(requests(&spans)))
+    Ok(ParsedFile::new(lines, measurements).with_requests(requests(&spans)))
 }
 
 impl Batch {
-    fn into_spans(self) -> Result<Vec<Span>, Skip> {
+    fn into_spans(self) -> Result<Vec<Span>, SkipReason> {
         let mut spans = Vec::new();
         for sender in self.resource_spans {
             let location_name: Option<Rc<str>> = sender
@@ -133,12 +133,12 @@ impl Batch {
     }
 }
 
-impl WrittenSpan {
-    fn into_span(self, location_name: Option<Rc<str>>) -> Result<Span, Skip> {
+impl RawSpan {
+    fn into_span(self, location_name: Option<Rc<str>>) -> Result<Span, SkipReason> {
         let start = self.start_time_unix_nano.unsigned();
         let end = self.end_time_unix_nano.unsigned();
         let Some((start, end)) = start.zip(end).filter(|(start, end)| start <= end) else {
-            return Err(Skip::unreadable("a span ends before it starts"));
+            return Err(SkipReason::unreadable("a span ends before it starts"));
         };
 
         let has_failed = self
@@ -148,7 +148,7 @@ impl WrittenSpan {
         let outcome = match self.attributes.status().map(Outcome::from_status) {
             Some(Outcome::ClientError) => Outcome::ClientError,
             _ if has_failed => Outcome::Failed,
-            outcome => outcome.unwrap_or(Outcome::Answered),
+            outcome => outcome.unwrap_or(Outcome::Succeeded),
         };
         let parent = if self.parent_span_id.is_empty() {
             None
@@ -168,29 +168,32 @@ impl WrittenSpan {
             parent,
             location_name,
             is_client: self.kind.is_some_and(|kind| kind.is(3, "SPAN_KIND_CLIENT")),
-            operation: Operation::named(self.name.split(' ').next().unwrap_or_default()),
+            operation: Operation::from_name(self.name.split(' ').next().unwrap_or_default()),
             outcome,
             key: key.map(str::to_owned),
-            at: nanos_to_seconds(start),
-            nanos: (end - start) as f64,
+            started_at: nanos_to_seconds(start),
+            duration_nanos: (end - start) as f64,
         })
     }
 }
 
 fn requests(spans: &Spans) -> RequestLog {
-    let mut requests = RequestLog::new(Recorder::Client);
+    let mut requests = RequestLog::new(LogOrigin::Client);
     for root in spans.values().filter(|span| span.parent.is_none()) {
         requests.add(Request {
             location_name: root.location_name.as_deref(),
             key: root.key.as_deref(),
-            ..Request::new(root.at, root.operation, root.outcome)
+            ..Request::new(root.started_at, root.operation, root.outcome)
         });
     }
     requests
 }
 
-fn add_service_times(spans: &Spans, measured: &mut Measured) {
-    let parents: BTreeSet<&SpanId> = spans.values().filter_map(|it| it.parent.as_ref()).collect();
+fn add_service_times(spans: &Spans, measurements: &mut Measurements) {
+    let parents: BTreeSet<&SpanId> = spans
+        .values()
+        .filter_map(|span| span.parent.as_ref())
+        .collect();
     let leaves = spans
         .values()
         .filter(|span| span.parent.is_some() && !parents.contains(&span.id));
@@ -198,36 +201,40 @@ fn add_service_times(spans: &Spans, measured: &mut Measured) {
     let mut by_operation: BTreeMap<Operation, Vec<f64>> = BTreeMap::new();
     let mut errors = 0;
     for leaf in leaves {
-        if leaf.outcome == Outcome::Answered {
+        if leaf.outcome == Outcome::Succeeded {
             by_operation
                 .entry(leaf.operation)
                 .or_default()
-                .push(leaf.nanos);
+                .push(leaf.duration_nanos);
         } else {
             errors += 1;
         }
     }
 
     if errors > 0 {
-        measured.leave_out(format!(
+        measurements.record_omission(format!(
             "{errors} store spans have errors; their times are excluded"
         ));
     }
     for (operation, times) in by_operation {
         let times = Distribution::from_samples(times);
-        measured.add_times(TimeKind::Service, Group::anywhere(operation), times);
+        measurements.add_latencies(
+            TimeKind::Service,
+            RequestGroup::without_location(operation),
+            times,
+        );
     }
 }
 
-fn add_round_trips(spans: &Spans, measured: &mut Measured) {
-    let mut differences: BTreeMap<Ends, Vec<f64>> = BTreeMap::new();
+fn add_round_trips(spans: &Spans, measurements: &mut Measurements) {
+    let mut differences: BTreeMap<Endpoints, Vec<f64>> = BTreeMap::new();
     for server in spans.values().filter(|span| !span.is_client) {
         let parent = server.parent.as_ref().and_then(|id| spans.get(id));
         let Some(client) = parent.filter(|parent| parent.is_client) else {
             continue;
         };
 
-        let ends = Ends {
+        let endpoints = Endpoints {
             from: client
                 .location_name
                 .as_deref()
@@ -240,17 +247,17 @@ fn add_round_trips(spans: &Spans, measured: &mut Measured) {
                 .to_owned(),
         };
         // A client that has given up is done before its server.
-        if client.nanos >= server.nanos {
+        if client.duration_nanos >= server.duration_nanos {
             differences
-                .entry(ends)
+                .entry(endpoints)
                 .or_default()
-                .push(client.nanos - server.nanos);
+                .push(client.duration_nanos - server.duration_nanos);
         }
     }
 
-    for (ends, differences) in differences {
-        let least = differences.iter().copied().fold(f64::INFINITY, f64::min);
-        let times = Distribution::for_summary(least, least, Some(differences.len() as f64));
-        measured.add_round_trips(ends, Some(times));
+    for (endpoints, differences) in differences {
+        let min_rtt = differences.iter().copied().fold(f64::INFINITY, f64::min);
+        let times = Distribution::from_summary(min_rtt, min_rtt, Some(differences.len() as f64));
+        measurements.add_round_trips(endpoints, Some(times));
     }
 }

@@ -10,18 +10,20 @@ mod variations;
 
 use indoc::formatdoc;
 
-use edgelag_measure::{Fragment, LocationAliases, MeasurementFile, Purpose, ReadError, fragment};
+use edgelag_measure::{
+    Fragment, LocationAliases, MeasurementFile, ReadError, ReadPurpose, fragment,
+};
 use edgelag_test_support::lab::load_with_file;
 use edgelag_test_support::measured_times::{log, samples};
 
 fn try_calibrate(name: &str, text: &str) -> Result<Fragment, ReadError> {
-    let file = MeasurementFile::read(name, text.as_bytes(), Purpose::Calibration)?;
+    let file = MeasurementFile::read(name, text.as_bytes(), ReadPurpose::Calibration)?;
     fragment(vec![file], &LocationAliases::new())
 }
 
 /// The part of a scenario for a file. A scenario with replicas at its sites can be loaded.
 #[track_caller]
-fn calibrated(name: &str, text: &str) -> String {
+fn calibrate(name: &str, text: &str) -> String {
     let text = match try_calibrate(name, text) {
         Ok(fragment) => fragment.text,
         Err(error) => panic!("{name}: {error}"),
@@ -59,27 +61,27 @@ fn calibrated(name: &str, text: &str) -> String {
 /// Khinchine). A straight line from the last quantile to the maximum would double the second one.
 /// Between quantiles a and b, the mean of the squares is (a² + ab + b²) / 3.
 #[test]
-fn no_tail_is_invented() {
+fn quantile_table_does_not_inflate_tail() {
     for count in [300, 3_000, 100_000] {
         let samples = samples(count);
-        let text = calibrated("pgbench.log", &log(&samples));
+        let text = calibrate("pgbench.log", &log(&samples));
         let mut mean = 0.0;
-        let mut squares = 0.0;
+        let mut second_moment = 0.0;
         for &[(from, a), (to, b)] in quantile_table(&text).array_windows() {
             mean += (to - from) * (a + b) / 2.0;
-            squares += (to - from) * (a * a + a * b + b * b) / 3.0;
+            second_moment += (to - from) * (a * a + a * b + b * b) / 3.0;
         }
 
         let millis = samples.iter().map(|&nanos| nanos as f64 / 1e6);
         let true_mean = millis.clone().sum::<f64>() / count as f64;
-        let true_squares = millis.map(|time| time * time).sum::<f64>() / count as f64;
+        let true_second_moment = millis.map(|time| time * time).sum::<f64>() / count as f64;
         assert!(
             (mean / true_mean - 1.0).abs() < 0.02,
             "{count}: mean {mean} for {true_mean}"
         );
         assert!(
-            (squares / true_squares - 1.0).abs() < 0.1,
-            "{count}: squares {squares} for {true_squares}"
+            (second_moment / true_second_moment - 1.0).abs() < 0.1,
+            "{count}: squares {second_moment} for {true_second_moment}"
         );
     }
 }
@@ -88,11 +90,11 @@ fn no_tail_is_invented() {
 fn quantile_table(text: &str) -> Vec<(f64, f64)> {
     let mut points = Vec::new();
     for entry in text.split("at = ").skip(1) {
-        let Some((share, rest)) = entry.split_once(", value = \"") else {
+        let Some((q, rest)) = entry.split_once(", value = \"") else {
             continue;
         };
         let (time, _) = rest.split_once('"').unwrap();
-        points.push((share.parse().unwrap(), parse_millis(time)));
+        points.push((q.parse().unwrap(), parse_millis(time)));
     }
     points
 }

@@ -117,13 +117,13 @@ impl Arena {
     /// The slot of an object, if it is cached.
     #[inline]
     pub(crate) fn find(&self, object: Object) -> Option<Slot> {
-        self.slot_of(object)
+        self.find_slot(object)
             .filter(|&slot| self.node(slot).is_cached)
     }
 
     /// The slot of an object, if it is a ghost.
     pub(super) fn find_ghost(&self, object: Object) -> Option<Slot> {
-        self.slot_of(object)
+        self.find_slot(object)
             .filter(|&slot| !self.node(slot).is_cached)
     }
 
@@ -139,7 +139,7 @@ impl Arena {
     /// Adds an object that is neither cached nor a ghost. The caller puts it into a list.
     pub(super) fn add(&mut self, object: Object, weight: u64) -> Slot {
         debug_assert!(
-            self.slot_of(object).is_none(),
+            self.find_slot(object).is_none(),
             "an object has at most one slot"
         );
 
@@ -242,7 +242,7 @@ impl Arena {
 
     /// The slot of an object, cached or a ghost.
     #[inline]
-    fn slot_of(&self, object: Object) -> Option<Slot> {
+    fn find_slot(&self, object: Object) -> Option<Slot> {
         let mut slot = self.buckets[self.bucket(object)]?;
         while self.object(slot) != object {
             slot = self.node(slot).next_in_bucket?;

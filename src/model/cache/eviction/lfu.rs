@@ -14,7 +14,7 @@ use super::arena::{Arena, List, Object, Slot};
 pub(super) struct Lfu {
     /// Storage for the groups. A group is either in the linked list and not empty, or unused and
     /// waiting for reuse.
-    groups: Vec<UseGroup>,
+    groups: Vec<FrequencyGroup>,
     /// The group with the fewest uses.
     lowest: Option<GroupIx>,
     /// The beginning of the list of unused groups.
@@ -26,7 +26,7 @@ type GroupIx = u32;
 
 /// All objects with the same number of uses, in the order in which they reached it.
 #[derive(Debug)]
-struct UseGroup {
+struct FrequencyGroup {
     uses: u64,
     objects: List,
     lower: Option<GroupIx>,
@@ -35,7 +35,7 @@ struct UseGroup {
 }
 
 impl Lfu {
-    fn group_mut(&mut self, index: GroupIx) -> &mut UseGroup {
+    fn group_mut(&mut self, index: GroupIx) -> &mut FrequencyGroup {
         &mut self.groups[index as usize]
     }
 
@@ -52,7 +52,7 @@ impl Lfu {
             return higher;
         }
 
-        let index = self.allocate(UseGroup {
+        let index = self.allocate(FrequencyGroup {
             uses,
             objects: List::default(),
             lower,
@@ -64,7 +64,7 @@ impl Lfu {
     }
 
     /// Stores a group in a free slot, or else in a new one.
-    fn allocate(&mut self, group: UseGroup) -> GroupIx {
+    fn allocate(&mut self, group: FrequencyGroup) -> GroupIx {
         let Some(index) = self.first_free else {
             self.groups.push(group);
             return self.groups.len() as GroupIx - 1;
@@ -100,7 +100,7 @@ impl Lfu {
             return;
         }
 
-        let UseGroup { lower, higher, .. } = *group;
+        let FrequencyGroup { lower, higher, .. } = *group;
         self.link(lower, higher);
 
         self.group_mut(index).higher = self.first_free;

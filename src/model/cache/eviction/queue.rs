@@ -9,28 +9,28 @@ use super::arena::{Arena, List, Object, Slot};
 pub(super) struct Queue {
     objects: List,
     /// Whether a use makes an object the newest.
-    renews_on_use: bool,
+    promotes_on_hit: bool,
 }
 
 impl Queue {
     pub(super) fn fifo() -> Queue {
         Queue {
             objects: List::default(),
-            renews_on_use: false,
+            promotes_on_hit: false,
         }
     }
 
     pub(super) fn lru() -> Queue {
         Queue {
             objects: List::default(),
-            renews_on_use: true,
+            promotes_on_hit: true,
         }
     }
 }
 
 impl EvictionPolicy for Queue {
     fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
-        if self.renews_on_use {
+        if self.promotes_on_hit {
             self.objects.move_to_newest(arena, slot);
         }
     }

@@ -10,8 +10,8 @@ const MAIN: u8 = 1;
 const GHOSTS: u8 = 2;
 
 /// Shares of the capacity for the small queue and the ghost queue, as in the paper.
-const SMALL_SHARE: f64 = 0.1;
-const GHOSTS_SHARE: f64 = 0.9;
+const SMALL_FRACTION: f64 = 0.1;
+const GHOST_FRACTION: f64 = 0.9;
 
 /// Number of uses in the small queue that moves an object to the main queue.
 const USES_FOR_PROMOTION: u32 = 2;
@@ -28,7 +28,7 @@ pub(super) struct S3Fifo {
     ghosts: List,
     small_limit: u64,
     main_limit: u64,
-    ghosts_limit: u64,
+    ghost_limit: u64,
     /// Whether the object that is about to be inserted was in the ghost queue.
     was_ghost: bool,
     /// Whether the cache has ever been full.
@@ -38,14 +38,14 @@ pub(super) struct S3Fifo {
 impl S3Fifo {
     /// Creates the queues for a cache with this weight limit.
     pub(super) fn new(limit: u64) -> S3Fifo {
-        let small_limit = ((limit as f64 * SMALL_SHARE) as u64).max(1);
+        let small_limit = ((limit as f64 * SMALL_FRACTION) as u64).max(1);
         S3Fifo {
             small: List::with_id(SMALL),
             main: List::with_id(MAIN),
             ghosts: List::with_id(GHOSTS),
             small_limit,
             main_limit: limit.saturating_sub(small_limit),
-            ghosts_limit: (limit as f64 * GHOSTS_SHARE) as u64,
+            ghost_limit: (limit as f64 * GHOST_FRACTION) as u64,
             was_ghost: false,
             has_evicted: false,
         }
@@ -53,7 +53,7 @@ impl S3Fifo {
 
     /// Selects the victim in the small queue. Older objects with enough uses move to the main queue
     /// instead. Returns `None` if all objects have moved.
-    fn victim_of_small(&mut self, arena: &mut Arena) -> Option<Slot> {
+    fn select_small_victim(&mut self, arena: &mut Arena) -> Option<Slot> {
         while let Some(slot) = self.small.oldest() {
             if arena.mark(slot) < USES_FOR_PROMOTION {
                 return Some(slot);
@@ -68,7 +68,7 @@ impl S3Fifo {
 
     /// Selects the victim in the main queue. An object that has been used is spared: its count
     /// drops by one, and it goes to the back of the queue.
-    fn victim_of_main(&mut self, arena: &mut Arena) -> Option<Slot> {
+    fn select_main_victim(&mut self, arena: &mut Arena) -> Option<Slot> {
         while let Some(slot) = self.main.oldest() {
             let uses = arena.mark(slot);
             if uses == 0 {
@@ -87,12 +87,12 @@ impl S3Fifo {
         self.small.unlink(arena, slot);
 
         let weight = arena.weight(slot);
-        if weight > self.ghosts_limit {
+        if weight > self.ghost_limit {
             arena.release(slot);
             return;
         }
 
-        while self.ghosts.weight() > self.ghosts_limit - weight {
+        while self.ghosts.weight() > self.ghost_limit - weight {
             let oldest = self.ghosts.oldest().expect("the queue exceeds its limit");
             self.remove(arena, oldest);
         }
@@ -121,9 +121,9 @@ impl EvictionPolicy for S3Fifo {
 
         loop {
             let victim = if self.main.weight() > self.main_limit || self.small.is_empty() {
-                self.victim_of_main(arena)
+                self.select_main_victim(arena)
             } else {
-                self.victim_of_small(arena)
+                self.select_small_victim(arena)
             };
             if let Some(slot) = victim {
                 return slot;

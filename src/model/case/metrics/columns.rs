@@ -193,7 +193,7 @@ impl fmt::Display for Stat {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Unit {
     /// A fraction, displayed as a percentage.
-    Share,
+    Fraction,
     /// A dimensionless number.
     Count,
     Seconds,
@@ -209,7 +209,7 @@ impl Unit {
     /// Returns the symbol that CSV and JSON files use.
     pub const fn name(self) -> &'static str {
         match self {
-            Unit::Share | Unit::Count => "1",
+            Unit::Fraction | Unit::Count => "1",
             Unit::Seconds => "s",
             Unit::PerSecond => "1/s",
             Unit::Bytes => "B",

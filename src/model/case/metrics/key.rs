@@ -5,7 +5,8 @@ use std::fmt;
 use edgelag_base::Failure;
 
 use super::{
-    Better, Combine, Coverage, Harm, METRICS, MetricDefinition, MetricName, OpLabel, Stat, Unit,
+    Aggregation, AlertLevel, METRICS, MetricDefinition, MetricName, OpLabel, Polarity, Stat,
+    TimeCoverage, Unit,
 };
 use crate::case::FlowFailure;
 use crate::price::CostItem;
@@ -93,7 +94,7 @@ impl MetricKey {
     pub fn for_group(op: OpLabel, name: MetricName, stat: Stat) -> Self {
         let key = Self { op, name, stat };
         match key.row_keys()[..] {
-            [only] => only,
+            [row_key] => row_key,
             _ => key,
         }
     }
@@ -136,7 +137,7 @@ impl MetricKey {
     }
 
     /// Selects one line item on the monthly bill.
-    pub const fn cost_of(item: CostItem) -> Self {
+    pub const fn item_cost(item: CostItem) -> Self {
         Self::MONTHLY_COST.with_op(OpLabel::Cost(item))
     }
 
@@ -175,7 +176,7 @@ impl MetricKey {
 
     pub fn unit(self) -> Unit {
         match self.definition().unit {
-            Unit::Count if self.stat.is_rate() => Unit::Share,
+            Unit::Count if self.stat.is_rate() => Unit::Fraction,
             unit => unit,
         }
     }
@@ -219,36 +220,36 @@ impl MetricKey {
     }
 
     /// Returns the level at which a summary reports this metric unprompted, if there is one.
-    pub fn harm(self) -> Option<Harm> {
+    pub fn alert_level(self) -> Option<AlertLevel> {
         // The total is at least as high as any one cause, so reporting both would be redundant.
         if self.stat.is_cause() {
             return None;
         }
-        self.definition().harm
+        self.definition().alert_level
     }
 
     /// Returns the value below which differences between cases are negligible, in the key's unit.
     pub fn floor(self) -> f64 {
         const ONE_MILLISECOND: f64 = 0.001;
 
-        match (self.harm(), self.unit()) {
-            (Some(harm), _) => harm.least(),
+        match (self.alert_level(), self.unit()) {
+            (Some(level), _) => level.min_fraction(),
             (None, Unit::Seconds) => ONE_MILLISECOND,
             (None, _) => 0.0,
         }
     }
 
-    pub fn better(self) -> Better {
-        self.definition().better
+    pub fn polarity(self) -> Polarity {
+        self.definition().polarity
     }
 
     pub fn is_additive(self) -> bool {
-        self.definition().combine == Combine::Sum
+        self.definition().aggregation == Aggregation::Sum
     }
 
-    pub fn coverage(self) -> Coverage {
+    pub fn coverage(self) -> TimeCoverage {
         match self.stat {
-            Stat::PerIncident => Coverage::Incident,
+            Stat::PerIncident => TimeCoverage::Incident,
             _ => self.definition().coverage,
         }
     }
@@ -256,16 +257,19 @@ impl MetricKey {
     /// Returns true if the key has no value for the whole run once a case has incidents. A maximum
     /// does have one, because calm time can't dilute it.
     pub fn is_time_average(self) -> bool {
-        matches!(self.coverage(), Coverage::Phase | Coverage::SteadyCase) && !self.is_maximum()
+        matches!(
+            self.coverage(),
+            TimeCoverage::Phase | TimeCoverage::SteadyCase
+        ) && !self.is_maximum()
     }
 
     /// Returns true if the metric describes flows, which can span namespaces.
-    pub fn is_of_flows(self) -> bool {
-        self.definition().is_of_flows
+    pub fn is_flow_metric(self) -> bool {
+        self.definition().is_flow_metric
     }
 
     pub fn counts_failed_flows(self) -> bool {
-        self.is_of_flows() && self.unit() == Unit::Share
+        self.is_flow_metric() && self.unit() == Unit::Fraction
     }
 
     /// Returns true for an observed maximum, which has no confidence interval.
@@ -274,7 +278,7 @@ impl MetricKey {
     }
 
     /// Returns true if the metric describes a location's servers or link.
-    pub fn is_of_sites(self) -> bool {
+    pub fn is_server_metric(self) -> bool {
         self.definition().stats.is_empty()
     }
 }

@@ -16,7 +16,7 @@ pub const EACH_LOCATION: &str = "each";
 
 /// The time that a metric's values describe.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Coverage {
+pub enum TimeCoverage {
     /// Each phase has its own value, because an average across phases would depend on the trial
     /// length.
     Phase,
@@ -30,7 +30,7 @@ pub enum Coverage {
 
 /// Whether lower or higher values of a metric are better.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Better {
+pub enum Polarity {
     /// Lower values are better.
     Lower,
     /// Higher values are better.
@@ -41,7 +41,7 @@ pub enum Better {
 
 /// How the rows that a selector matches combine into one value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Combine {
+pub enum Aggregation {
     /// The worst operation in the worst namespace counts.
     Worst,
     /// A namespace's operations form one sample, and the worst namespace counts.
@@ -52,7 +52,7 @@ pub enum Combine {
 
 /// From which share a metric is a harm: something that every summary reports without being asked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Harm {
+pub enum AlertLevel {
     /// From the first occurrence.
     Any,
     /// From 1%.
@@ -61,13 +61,13 @@ pub enum Harm {
     Saturation,
 }
 
-impl Harm {
+impl AlertLevel {
     /// The lowest share that is a harm, above 0 and below 1.
-    pub fn least(self) -> f64 {
+    pub fn min_fraction(self) -> f64 {
         match self {
-            Harm::Any => f64::MIN_POSITIVE,
-            Harm::OnePercent => 0.01,
-            Harm::Saturation => 0.9,
+            AlertLevel::Any => f64::MIN_POSITIVE,
+            AlertLevel::OnePercent => 0.01,
+            AlertLevel::Saturation => 0.9,
         }
     }
 }
@@ -78,7 +78,7 @@ impl Harm {
 /// stale reads. So if a share is 0 in all trials, its upper confidence bound depends on the number
 /// of these events, not on the number of operations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Independent {
+pub enum IndependenceUnit {
     /// Trials, as for every mean and percentile.
     Trials,
     /// Operations, for example if each one can lose its own message.
@@ -110,20 +110,20 @@ pub struct MetricDefinition {
     /// is the default in thresholds.
     pub stats: &'static [Stat],
     /// Statistics for single locations; empty if it exists only for all locations together.
-    pub at_locations: &'static [Stat],
-    pub coverage: Coverage,
+    pub location_stats: &'static [Stat],
+    pub coverage: TimeCoverage,
     /// Operations that it is reported for. See [`MetricDefinition::default_op`].
     pub ops: &'static [OpLabel],
-    pub combine: Combine,
+    pub aggregation: Aggregation,
     /// How comparisons rank its values.
-    pub better: Better,
+    pub polarity: Polarity,
     /// `None` if no value is a harm.
-    pub harm: Option<Harm>,
+    pub alert_level: Option<AlertLevel>,
     /// For a share: the independent events behind it.
-    pub independent: Independent,
+    pub independence_unit: IndependenceUnit,
     /// Whether it describes the flows of a client, which can span namespaces. Its locations are
     /// those of the users.
-    pub is_of_flows: bool,
+    pub is_flow_metric: bool,
     /// Whether it only counts requests or bytes, so that short waits in queues don't change it.
     pub counts_traffic: bool,
     /// The feature without which a case has no rows for it.
@@ -141,7 +141,7 @@ impl MetricDefinition {
     /// The statistics for a location, or for all. The first one is the default in thresholds.
     pub fn stats_at(&self, location: Option<&str>) -> &'static [Stat] {
         if location.is_some() || self.stats.is_empty() {
-            self.at_locations
+            self.location_stats
         } else {
             self.stats
         }
@@ -155,8 +155,8 @@ impl MetricDefinition {
             Unit::Bytes => "0 B or more",
             Unit::BytesPerSecond => "0 B/s or more",
             Unit::Dollars => "$0 or more",
-            Unit::Share if self.id == MetricName::Utilization => "0 or more",
-            Unit::Share => "0 to 1",
+            Unit::Fraction if self.id == MetricName::Utilization => "0 or more",
+            Unit::Fraction => "0 to 1",
             Unit::Count => "0 or more",
         }
     }

@@ -6,11 +6,11 @@
 
 use std::fmt;
 
-use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
+use super::IndependenceUnit::{Bursts, Changes, Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerIncident, PerMonth, Rate};
 use super::{
-    Better, Combine, Coverage, Harm, Independent, MetricDefinition, OpLabel, Prerequisite, Stat,
-    TestedBy, Unit,
+    Aggregation, AlertLevel, IndependenceUnit, MetricDefinition, OpLabel, Polarity, Prerequisite,
+    Stat, TestedBy, TimeCoverage, Unit,
 };
 use crate::cache::Tier;
 use crate::price::CostItem;
@@ -19,11 +19,11 @@ use crate::price::CostItem;
 const RATE: &[Stat] = &[Rate];
 const PER_INCIDENT: &[Stat] = &[PerIncident];
 const MEAN: &[Stat] = &[Mean];
-const STALE_TIMES: &[Stat] = &[Max, Mean, P50, P90, P95, P99, P99_9];
+const STALENESS_STATS: &[Stat] = &[Max, Mean, P50, P90, P95, P99, P99_9];
 const LATENCIES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, P99_99, Max];
-const LATENCIES_OF_A_LOCATION: &[Stat] = &[Mean, P50, P95, P99, Max];
+const PER_LOCATION_LATENCIES: &[Stat] = &[Mean, P50, P95, P99, Max];
 const FLOW_TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, Max];
-const THRESHOLDS: &[Stat] = &[P99, P50, P90, P95, P99_9, P99_99];
+const VISIBILITY_QUANTILES: &[Stat] = &[P99, P50, P90, P95, P99_9, P99_99];
 
 // A share of failures, and its parts by cause.
 const ERRORS: &[Stat] = &[
@@ -60,7 +60,7 @@ const ANY_OR_ALL_WRITES: &[OpLabel] = &[
 const READ: &[OpLabel] = &[OpLabel::READ];
 const WRITE: &[OpLabel] = &[OpLabel::WRITE];
 const UPDATE: &[OpLabel] = &[OpLabel::UPDATE];
-const READING: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE];
+const READ_OR_UPDATE: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE];
 const READ_OR_WRITE: &[OpLabel] = &[OpLabel::READ, OpLabel::WRITE];
 const READ_OR_TIER: &[OpLabel] = &[
     OpLabel::READ,
@@ -68,10 +68,10 @@ const READ_OR_TIER: &[OpLabel] = &[
     OpLabel::Tier(Tier::Edge),
     OpLabel::Tier(Tier::Upper),
 ];
-const SITE: &[OpLabel] = &[OpLabel::All];
+const OVERALL: &[OpLabel] = &[OpLabel::All];
 
 /// In the rows of costs, the column for the operation holds the item of the bill instead.
-const COST_PARTS: &[OpLabel] = &[
+const COST_ITEMS: &[OpLabel] = &[
     OpLabel::All,
     OpLabel::Cost(CostItem::Reads),
     OpLabel::Cost(CostItem::Writes),
@@ -94,14 +94,14 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: Unit) -> Metric
         meaning: "",
         unit,
         stats: &[],
-        at_locations: &[],
-        coverage: Coverage::Phase,
+        location_stats: &[],
+        coverage: TimeCoverage::Phase,
         ops: &[],
-        combine: Combine::Worst,
-        better: Better::Neither,
-        harm: None,
-        independent: Trials,
-        is_of_flows: false,
+        aggregation: Aggregation::Worst,
+        polarity: Polarity::Neither,
+        alert_level: None,
+        independence_unit: Trials,
+        is_flow_metric: false,
         counts_traffic: false,
         requires: Prerequisite::Nothing,
         tested_by: TestedBy::AnyTraffic,
@@ -109,7 +109,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: Unit) -> Metric
 }
 
 /// A metric that is reported for all locations together and for each one.
-const fn all_and_each_location(
+const fn global_and_per_location(
     id: MetricName,
     name: &'static str,
     unit: Unit,
@@ -118,14 +118,14 @@ const fn all_and_each_location(
 ) -> MetricDefinition {
     MetricDefinition {
         stats,
-        at_locations: stats,
+        location_stats: stats,
         ops,
         ..with_defaults(id, name, unit)
     }
 }
 
 /// A metric that is reported only for all locations together.
-const fn all_locations_only(
+const fn global_only(
     id: MetricName,
     name: &'static str,
     unit: Unit,
@@ -140,47 +140,47 @@ const fn all_locations_only(
 }
 
 /// A metric of servers and links, reported for each pool of servers or each link.
-const fn of_sites(
+const fn resource_metric(
     id: MetricName,
     name: &'static str,
     unit: Unit,
     stats: &'static [Stat],
 ) -> MetricDefinition {
     MetricDefinition {
-        at_locations: stats,
-        ops: SITE,
+        location_stats: stats,
+        ops: OVERALL,
         ..with_defaults(id, name, unit)
     }
 }
 
 /// A metric that counts operations whose results a write has made wrong.
-const fn of_anomalies(
+const fn anomaly_metric(
     id: MetricName,
     name: &'static str,
     unit: Unit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
 ) -> MetricDefinition {
-    all_and_each_location(id, name, unit, stats, ops)
+    global_and_per_location(id, name, unit, stats, ops)
         .independent_events(Writes)
-        .less_is_better()
+        .lower_is_better()
 }
 
 /// A metric that counts failed attempts.
-const fn of_failures(
+const fn failure_metric(
     id: MetricName,
     name: &'static str,
     unit: Unit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
 ) -> MetricDefinition {
-    all_and_each_location(id, name, unit, stats, ops)
+    global_and_per_location(id, name, unit, stats, ops)
         .independent_events(Operations)
-        .less_is_better()
+        .lower_is_better()
 }
 
 /// A metric of the flows of a client.
-const fn of_flows(
+const fn flow_metric(
     id: MetricName,
     name: &'static str,
     unit: Unit,
@@ -188,8 +188,8 @@ const fn of_flows(
 ) -> MetricDefinition {
     MetricDefinition {
         stats,
-        ops: SITE,
-        is_of_flows: true,
+        ops: OVERALL,
+        is_flow_metric: true,
         ..with_defaults(id, name, unit)
     }
 }
@@ -198,17 +198,20 @@ impl MetricDefinition {
     /// Sets the statistics for single locations.
     const fn at_locations(self, at_locations: &'static [Stat]) -> MetricDefinition {
         MetricDefinition {
-            at_locations,
+            location_stats: at_locations,
             ..self
         }
     }
 
-    const fn coverage(self, coverage: Coverage) -> MetricDefinition {
+    const fn coverage(self, coverage: TimeCoverage) -> MetricDefinition {
         MetricDefinition { coverage, ..self }
     }
 
-    const fn combine(self, combine: Combine) -> MetricDefinition {
-        MetricDefinition { combine, ..self }
+    const fn combine(self, combine: Aggregation) -> MetricDefinition {
+        MetricDefinition {
+            aggregation: combine,
+            ..self
+        }
     }
 
     const fn counts_traffic(self) -> MetricDefinition {
@@ -218,31 +221,31 @@ impl MetricDefinition {
         }
     }
 
-    const fn less_is_better(self) -> MetricDefinition {
+    const fn lower_is_better(self) -> MetricDefinition {
         MetricDefinition {
-            better: Better::Lower,
+            polarity: Polarity::Lower,
             ..self
         }
     }
 
-    const fn more_is_better(self) -> MetricDefinition {
+    const fn higher_is_better(self) -> MetricDefinition {
         MetricDefinition {
-            better: Better::Higher,
+            polarity: Polarity::Higher,
             ..self
         }
     }
 
-    const fn harm(self, from: Harm) -> MetricDefinition {
+    const fn alert(self, level: AlertLevel) -> MetricDefinition {
         MetricDefinition {
-            harm: Some(from),
-            ..self.less_is_better()
+            alert_level: Some(level),
+            ..self.lower_is_better()
         }
     }
 
     /// Sets the independent events behind a share.
-    const fn independent_events(self, independent: Independent) -> MetricDefinition {
+    const fn independent_events(self, unit: IndependenceUnit) -> MetricDefinition {
         MetricDefinition {
-            independent,
+            independence_unit: unit,
             ..self
         }
     }
@@ -322,37 +325,37 @@ impl fmt::Display for MetricName {
 }
 
 metrics! {
-    ErrorRate = of_failures("error_rate", Share, ERRORS, ANY)
+    ErrorRate = failure_metric("error_rate", Fraction, ERRORS, ANY)
         .labeled("errors")
         .means("Share of operations that failed, after any retries; also by cause")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .combine(Combine::Pooled)
-        .harm(Harm::OnePercent),
+        .combine(Aggregation::Pooled)
+        .alert(AlertLevel::OnePercent),
 
-    Retries = of_failures("retries", Count, MEAN, ANY)
+    Retries = failure_metric("retries", Count, MEAN, ANY)
         .labeled("retries")
         .means("Mean number of retries per operation")
         .requires(Nothing)
         .tested_by(AnyTraffic),
 
-    Hedges = all_and_each_location("hedges", Count, MEAN, ANY)
+    Hedges = global_and_per_location("hedges", Count, MEAN, ANY)
         .labeled("hedged requests")
         .means("Mean number of hedged requests per operation")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .independent_events(Operations),
 
-    Throughput = all_and_each_location("throughput", PerSecond, RATE, ANY)
+    Throughput = global_and_per_location("throughput", PerSecond, RATE, ANY)
         .labeled("throughput")
         .means("Successful operations per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .combine(Combine::Sum)
+        .combine(Aggregation::Sum)
         .counts_traffic()
-        .more_is_better(),
+        .higher_is_better(),
 
-    StaleRate = of_anomalies("stale_rate", Share, RATE, READING)
+    StaleRate = anomaly_metric("stale_rate", Fraction, RATE, READ_OR_UPDATE)
         .labeled("stale reads")
         .means(
             "Share of successful reads that are stale: a newer write had committed before the read \
@@ -361,30 +364,30 @@ metrics! {
         .requires(Nothing)
         .tested_by(Writes),
 
-    NotFound = all_locations_only("not_found", Share, RATE, READ)
+    NotFound = global_only("not_found", Fraction, RATE, READ)
         .labeled("not-found reads")
         .means("Share of successful reads that found no value")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .independent_events(Writes)
-        .harm(Harm::OnePercent),
+        .alert(AlertLevel::OnePercent),
 
-    AheadRate = all_and_each_location("ahead_rate", Share, RATE, READING)
+    AheadRate = global_and_per_location("ahead_rate", Fraction, RATE, READ_OR_UPDATE)
         .labeled("uncommitted reads")
         .means("Share of successful reads that returned a write before it had committed")
         .requires(Nothing)
         .tested_by(Writes)
         .independent_events(Writes),
 
-    Behind = all_and_each_location("behind", Count, MEAN, READING)
+    Behind = global_and_per_location("behind", Count, MEAN, READ_OR_UPDATE)
         .labeled("versions behind")
         .means("Mean number of committed versions that a read is behind")
         .requires(Nothing)
         .tested_by(Writes)
         .independent_events(Writes)
-        .less_is_better(),
+        .lower_is_better(),
 
-    Staleness = all_and_each_location("staleness", Seconds, STALE_TIMES, READ)
+    Staleness = global_and_per_location("staleness", Seconds, STALENESS_STATS, READ)
         .labeled("staleness")
         .means(
             "Staleness window: time from the commit of a write or delete until no read can return \
@@ -393,18 +396,18 @@ metrics! {
         )
         .requires(Nothing)
         .tested_by(Writes)
-        .less_is_better(),
+        .lower_is_better(),
 
-    Latency = all_locations_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
+    Latency = global_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
         .labeled("latency")
         .means("Time from the intended start of an operation at the client to its response")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .combine(Combine::Pooled)
-        .at_locations(LATENCIES_OF_A_LOCATION)
-        .less_is_better(),
+        .combine(Aggregation::Pooled)
+        .at_locations(PER_LOCATION_LATENCIES)
+        .lower_is_better(),
 
-    LostUpdates = of_anomalies("lost_updates", Share, RATE, UPDATE)
+    LostUpdates = anomaly_metric("lost_updates", Fraction, RATE, UPDATE)
         .labeled("lost updates")
         .means(
             "Lost updates: share of committed updates based on an outdated version (merging \
@@ -412,9 +415,9 @@ metrics! {
         )
         .requires(Nothing)
         .tested_by(Hazards)
-        .harm(Harm::OnePercent),
+        .alert(AlertLevel::OnePercent),
 
-    OverwrittenUpdates = of_anomalies("overwritten_updates", Share, RATE, UPDATE)
+    OverwrittenUpdates = anomaly_metric("overwritten_updates", Fraction, RATE, UPDATE)
         .labeled("overwritten updates")
         .means(
             "Share of committed updates that were overwritten by an update that had not seen them"
@@ -422,7 +425,7 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic),
 
-    HitRatio = all_and_each_location("hit_ratio", Share, RATE, READ_OR_TIER)
+    HitRatio = global_and_per_location("hit_ratio", Fraction, RATE, READ_OR_TIER)
         .labeled("hit ratio")
         .means(
             "Fraction of all reads, including failed ones, that any cache served. With the label \
@@ -432,42 +435,42 @@ metrics! {
         .tested_by(AnyTraffic)
         .counts_traffic()
         .independent_events(Fetches)
-        .more_is_better(),
+        .higher_is_better(),
 
-    CoalescedRatio = all_and_each_location("coalesced_ratio", Share, RATE, READ)
+    CoalescedRatio = global_and_per_location("coalesced_ratio", Fraction, RATE, READ)
         .labeled("coalesced requests")
         .means("Share of requests to edge caches that were coalesced with a fetch in progress")
         .requires(Caches)
         .tested_by(AnyTraffic)
         .independent_events(Fetches),
 
-    OriginRequests = all_and_each_location("origin_requests", PerSecond, RATE, READ)
+    OriginRequests = global_and_per_location("origin_requests", PerSecond, RATE, READ)
         .labeled("origin requests")
         .means("Reads that reached the replicas, per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .combine(Combine::Sum)
+        .combine(Aggregation::Sum)
         .counts_traffic()
-        .less_is_better(),
+        .lower_is_better(),
 
-    OriginBytes = all_and_each_location("origin_bytes", BytesPerSecond, RATE, READ)
+    OriginBytes = global_and_per_location("origin_bytes", BytesPerSecond, RATE, READ)
         .labeled("origin bandwidth")
         .means("Bytes per second that replicas returned for reads, excluding late responses")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .combine(Combine::Sum)
+        .combine(Aggregation::Sum)
         .counts_traffic()
-        .less_is_better(),
+        .lower_is_better(),
 
-    Polls = all_locations_only("polls", PerSecond, RATE, READ)
+    Polls = global_only("polls", PerSecond, RATE, READ)
         .labeled("polls")
         .means("Polling requests to the replicas, per second")
         .requires(Polling)
         .tested_by(AnyTraffic)
         .counts_traffic()
-        .less_is_better(),
+        .lower_is_better(),
 
-    PrimaryReads = all_and_each_location("primary_reads", Share, RATE, READ)
+    PrimaryReads = global_and_per_location("primary_reads", Fraction, RATE, READ)
         .labeled("primary reads")
         .means(
             "Share of origin requests that went to the primary or leader"
@@ -475,9 +478,9 @@ metrics! {
         .requires(Leader)
         .tested_by(AnyTraffic)
         .independent_events(Writes)
-        .less_is_better(),
+        .lower_is_better(),
 
-    WaitingReads = all_and_each_location("waiting_reads", Share, RATE, READ)
+    WaitingReads = global_and_per_location("waiting_reads", Fraction, RATE, READ)
         .labeled("waiting reads")
         .means(
             "Share of origin requests that waited for a replica to catch up"
@@ -485,16 +488,16 @@ metrics! {
         .requires(LeaderOrTokens)
         .tested_by(AnyTraffic)
         .independent_events(Writes)
-        .less_is_better(),
+        .lower_is_better(),
 
-    ReadWait = all_and_each_location("read_wait", Seconds, MEAN, READ)
+    ReadWait = global_and_per_location("read_wait", Seconds, MEAN, READ)
         .labeled("read wait")
         .means("Mean wait of `waiting_reads`, until a response or timeout")
         .requires(LeaderOrTokens)
         .tested_by(AnyTraffic)
-        .less_is_better(),
+        .lower_is_better(),
 
-    ReadYourWritesViolations = of_anomalies("read_your_writes_violations", Share, RATE, READ)
+    ReadYourWritesViolations = anomaly_metric("read_your_writes_violations", Fraction, RATE, READ)
         .labeled("read-your-writes violations")
         .means(
             "Read-your-writes violations: among the reads of a key that their session has written, \
@@ -503,7 +506,7 @@ metrics! {
         .requires(Sessions)
         .tested_by(WritesAndHazards),
 
-    MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Share, RATE, READ)
+    MonotonicReadsViolations = anomaly_metric("monotonic_reads_violations", Fraction, RATE, READ)
         .labeled("monotonic-read violations")
         .means(
             "Monotonic-read violations: among the reads of a key whose session has already seen a \
@@ -513,7 +516,7 @@ metrics! {
         .tested_by(WritesAndHazards),
 
     MonotonicWritesViolations =
-        of_anomalies("monotonic_writes_violations", Share, RATE, READ_OR_WRITE)
+        anomaly_metric("monotonic_writes_violations", Fraction, RATE, READ_OR_WRITE)
         .labeled("monotonic-write violations")
         .means(
             "Monotonic-write violations: among the session operations that test this guarantee, \
@@ -523,7 +526,7 @@ metrics! {
         .tested_by(WritesAndHazards),
 
     WritesFollowReadsViolations =
-        of_anomalies("writes_follow_reads_violations", Share, RATE, READ_OR_WRITE)
+        anomaly_metric("writes_follow_reads_violations", Fraction, RATE, READ_OR_WRITE)
         .labeled("writes-follow-reads violations")
         .means(
             "Writes-follow-reads violations: among the session operations that test this \
@@ -532,7 +535,7 @@ metrics! {
         .requires(Sessions)
         .tested_by(WritesAndHazards),
 
-    Siblings = all_locations_only("siblings", Count, &[Mean, Rate, Max], READING)
+    Siblings = global_only("siblings", Count, &[Mean, Rate, Max], READ_OR_UPDATE)
         .labeled("siblings")
         .means(
             "Number of versions that a read returned; `rate` is the share of reads that returned \
@@ -541,16 +544,16 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .independent_events(Writes)
-        .less_is_better(),
+        .lower_is_better(),
 
-    EdgePurges = all_locations_only("edge_purges", PerSecond, RATE, WRITE)
+    EdgePurges = global_only("edge_purges", PerSecond, RATE, WRITE)
         .labeled("edge purges")
         .means("Purges sent to edge caches per second")
         .requires(EdgePurges)
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
-    IncrementsKept = all_locations_only("increments_kept", Share, RATE, UPDATE)
+    IncrementsKept = global_only("increments_kept", Fraction, RATE, UPDATE)
         .labeled("increments kept")
         .means(
             "Final value of a counter as a share of its correct value, if each committed update \
@@ -558,11 +561,11 @@ metrics! {
         )
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .coverage(Coverage::SteadyCase)
+        .coverage(TimeCoverage::SteadyCase)
         .independent_events(Writes)
-        .more_is_better(),
+        .higher_is_better(),
 
-    SupersededWrites = all_locations_only("superseded_writes", Share, RATE, WRITE)
+    SupersededWrites = global_only("superseded_writes", Fraction, RATE, WRITE)
         .labeled("superseded writes")
         .means(
             "Share of committed writes that are lost because a version with a later timestamp had \
@@ -571,9 +574,9 @@ metrics! {
         .requires(Clocks)
         .tested_by(Hazards)
         .independent_events(Writes)
-        .less_is_better(),
+        .lower_is_better(),
 
-    LostWrites = all_locations_only("lost_writes", Count, &[PerIncident, Rate], WRITE)
+    LostWrites = global_only("lost_writes", Count, &[PerIncident, Rate], WRITE)
         .labeled("lost writes")
         .means(
             "Number of acknowledged writes that an incident loses (the RPO) through a lost disk, a \
@@ -581,11 +584,11 @@ metrics! {
         )
         .requires(WriteLoss)
         .tested_by(Hazards)
-        .coverage(Coverage::SteadyCase)
+        .coverage(TimeCoverage::SteadyCase)
         .independent_events(Bursts)
-        .harm(Harm::Any),
+        .alert(AlertLevel::Any),
 
-    FreshAtCommit = all_locations_only("fresh_at_commit", Share, RATE, READ)
+    FreshAtCommit = global_only("fresh_at_commit", Fraction, RATE, READ)
         .labeled("fresh reads at commit")
         .means(
             "Probability that a read that starts at the time of a commit returns that version or \
@@ -594,16 +597,16 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .independent_events(Writes)
-        .more_is_better(),
+        .higher_is_better(),
 
-    TVisibility = all_locations_only("t_visibility", Seconds, THRESHOLDS, READ)
+    TVisibility = global_only("t_visibility", Seconds, VISIBILITY_QUANTILES, READ)
         .labeled("t-visibility")
         .means("Time after a commit from which a read is fresh with the given probability")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .less_is_better(),
+        .lower_is_better(),
 
-    Cost = all_locations_only("cost", Dollars, &[PerMonth], COST_PARTS)
+    Cost = global_only("cost", Dollars, &[PerMonth], COST_ITEMS)
         .labeled("monthly cost")
         .means(
             "Cost of 30 days of normal traffic, unaffected by scheduled faults, peaks, and cold \
@@ -611,44 +614,44 @@ metrics! {
         )
         .requires(Price)
         .tested_by(AnyTraffic)
-        .coverage(Coverage::Case)
-        .combine(Combine::Sum)
+        .coverage(TimeCoverage::Case)
+        .combine(Aggregation::Sum)
         .counts_traffic()
-        .less_is_better(),
+        .lower_is_better(),
 
-    ByteHitRatio = all_and_each_location("byte_hit_ratio", Share, RATE, READ)
+    ByteHitRatio = global_and_per_location("byte_hit_ratio", Fraction, RATE, READ)
         .labeled("byte hit ratio")
         .means("Share of the bytes requested from edge caches that were hits")
         .requires(BoundedCaches)
         .tested_by(AnyTraffic)
         .counts_traffic()
         .independent_events(Fetches)
-        .more_is_better(),
+        .higher_is_better(),
 
-    Evictions = all_and_each_location("evictions", PerSecond, RATE, SITE)
+    Evictions = global_and_per_location("evictions", PerSecond, RATE, OVERALL)
         .labeled("evictions")
         .means("Evictions from edge caches per second")
         .requires(FilledCaches)
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
-    CacheEntries = all_and_each_location("cache_entries", Count, MEAN, SITE)
+    CacheEntries = global_and_per_location("cache_entries", Count, MEAN, OVERALL)
         .labeled("cache entries")
         .means("Entries that edge caches can still serve at the end of a trial")
         .requires(BoundedCaches)
         .tested_by(AnyTraffic)
-        .coverage(Coverage::Case)
+        .coverage(TimeCoverage::Case)
         .counts_traffic(),
 
-    CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
+    CacheBytes = global_and_per_location("cache_bytes", Bytes, MEAN, OVERALL)
         .labeled("cache size")
         .means("Bytes that edge caches can still serve at the end of a trial")
         .requires(BoundedCaches)
         .tested_by(AnyTraffic)
-        .coverage(Coverage::Case)
+        .coverage(TimeCoverage::Case)
         .counts_traffic(),
 
-    Recovery = all_locations_only("recovery", Seconds, PER_INCIDENT, SITE)
+    Recovery = global_only("recovery", Seconds, PER_INCIDENT, OVERALL)
         .labeled("recovery time")
         .means(
             "Time from the end of an incident until errors, stale reads, backlog, and origin load \
@@ -656,9 +659,9 @@ metrics! {
         )
         .requires(Incidents)
         .tested_by(AnyTraffic)
-        .less_is_better(),
+        .lower_is_better(),
 
-    LongestOutage = all_and_each_location("longest_outage", Seconds, PER_INCIDENT, READ_OR_WRITE)
+    LongestOutage = global_and_per_location("longest_outage", Seconds, PER_INCIDENT, READ_OR_WRITE)
         .labeled("downtime")
         .means(
             "Downtime (the RTO): time in which an incident makes over 5% of the reads, or of the \
@@ -666,17 +669,17 @@ metrics! {
         )
         .requires(Incidents)
         .tested_by(AnyTraffic)
-        .less_is_better(),
+        .lower_is_better(),
 
-    FailedRequests = all_locations_only("failed_requests", Count, PER_INCIDENT, READ_OR_WRITE)
+    FailedRequests = global_only("failed_requests", Count, PER_INCIDENT, READ_OR_WRITE)
         .labeled("failed requests")
         .means("Number of requests that fail for good during an incident and its recovery")
         .requires(Incidents)
         .tested_by(AnyTraffic)
-        .combine(Combine::Sum)
-        .less_is_better(),
+        .combine(Aggregation::Sum)
+        .lower_is_better(),
 
-    Utilization = of_sites("utilization", Share, RATE)
+    Utilization = resource_metric("utilization", Fraction, RATE)
         .labeled("utilization")
         .means(
             "Expected load on the busiest machine in its busiest minute, without background catch-up. A \
@@ -685,39 +688,39 @@ metrics! {
         .requires(Servers)
         .tested_by(AnyTraffic)
         .counts_traffic()
-        .harm(Harm::Saturation),
+        .alert(AlertLevel::Saturation),
 
-    QueueWait = of_sites("queue_wait", Seconds, &[Mean, P50, P99])
+    QueueWait = resource_metric("queue_wait", Seconds, &[Mean, P50, P99])
         .labeled("queue wait")
         .means("Time that a request waited for a free server")
         .requires(Servers)
         .tested_by(AnyTraffic)
-        .less_is_better(),
+        .lower_is_better(),
 
-    QueueLength = of_sites("queue_length", Count, &[Mean, Max])
+    QueueLength = resource_metric("queue_length", Count, &[Mean, Max])
         .labeled("queue length")
         .means("Number of requests that waited for a free server")
         .requires(Servers)
         .tested_by(AnyTraffic)
-        .less_is_better(),
+        .lower_is_better(),
 
-    QueueRejections = of_sites("queue_rejections", Share, RATE)
+    QueueRejections = resource_metric("queue_rejections", Fraction, RATE)
         .labeled("queue rejections")
         .means("Share of requests that were rejected because the queue was full")
         .requires(Servers)
         .tested_by(AnyTraffic)
         .independent_events(Operations)
-        .less_is_better(),
+        .lower_is_better(),
 
-    Egress = of_sites("egress", BytesPerSecond, RATE)
+    Egress = resource_metric("egress", BytesPerSecond, RATE)
         .labeled("egress")
         .means("Bytes sent from a location per second")
         .requires(ServersOrLink)
         .tested_by(AnyTraffic)
         .counts_traffic()
-        .less_is_better(),
+        .lower_is_better(),
 
-    FlowFailures = of_flows("flow_failures", Share, FLOW_FAILURES)
+    FlowFailures = flow_metric("flow_failures", Fraction, FLOW_FAILURES)
         .labeled("failed flows")
         .means(
             "Share of flows that failed; also by cause: the required version was no longer kept, a \
@@ -727,35 +730,35 @@ metrics! {
         .tested_by(AnyTraffic)
         .at_locations(FLOW_FAILURES)
         .independent_events(Changes)
-        .harm(Harm::OnePercent),
+        .alert(AlertLevel::OnePercent),
 
-    FlowTime = of_flows("flow_time", Seconds, FLOW_TIMES)
+    FlowTime = flow_metric("flow_time", Seconds, FLOW_TIMES)
         .labeled("flow time")
         .means("Time from the start of a successful flow to its end, with delays and retries")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .less_is_better(),
+        .lower_is_better(),
 
-    FlowRetries = of_flows("flow_retries", Count, &[Mean, Max])
+    FlowRetries = flow_metric("flow_retries", Count, &[Mean, Max])
         .labeled("flow retries")
         .means("Number of times that a successful flow repeated a step")
         .requires(FlowRetries)
         .tested_by(AnyTraffic)
         .independent_events(Changes)
-        .less_is_better(),
+        .lower_is_better(),
 
-    FlowFallbacks = of_flows("flow_fallbacks", Share, RATE)
+    FlowFallbacks = flow_metric("flow_fallbacks", Fraction, RATE)
         .labeled("flows that fall back")
         .means("Share of flows in which a read missed, and went to the primary or to a quorum")
         .requires(FlowFallbacks)
         .tested_by(AnyTraffic)
         .independent_events(Changes)
-        .harm(Harm::OnePercent),
+        .alert(AlertLevel::OnePercent),
 
-    FlowChanges = of_flows("flow_changes", PerSecond, RATE)
+    FlowChanges = flow_metric("flow_changes", PerSecond, RATE)
         .labeled("flow changes")
         .means("Changes per second that could have caused a flow to fail; `n` is their number")
         .requires(FlowChanges)
         .tested_by(AnyTraffic)
-        .coverage(Coverage::Case),
+        .coverage(TimeCoverage::Case),
 }

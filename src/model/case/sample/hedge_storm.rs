@@ -7,7 +7,7 @@
 
 use edgelag_base::math::{exp, pow};
 
-use crate::case::{Case, Load, Namespace, Reach, Resource, UnknownQueue};
+use crate::case::{Case, Load, Namespace, QueueImpact, Resource, UnmodeledQueue};
 use crate::faults::{FaultEffect, LinkImpairment};
 use crate::hedge_delay::HedgeAfter;
 use crate::station::{ServiceKind, StationSpec, waiting_probability};
@@ -17,7 +17,7 @@ const NEGLIGIBLE_RISK: f64 = 1e-9;
 
 impl Case {
     /// Returns an unknown queue if a sample could miss a hedge storm under this load.
-    pub fn hedge_storm(&self, resource: Resource, load: Load) -> Option<UnknownQueue> {
+    pub fn hedge_storm(&self, resource: Resource, load: Load) -> Option<UnmodeledQueue> {
         let Resource::Servers(index) = resource else {
             return None;
         };
@@ -29,10 +29,10 @@ impl Case {
             .filter(|namespace| namespace.read_station(station.at) == Some(index))
             .filter_map(|namespace| self.storm_risk(namespace, station, load))
             .any(|risk| risk > NEGLIGIBLE_RISK);
-        is_at_risk.then(|| UnknownQueue {
+        is_at_risk.then(|| UnmodeledQueue {
             name: self.resource_name(resource),
             reason: "with enough hedged reads to overload them".to_owned(),
-            reach: Reach::Traffic,
+            reach: QueueImpact::Traffic,
         })
     }
 
@@ -46,8 +46,8 @@ impl Case {
         let busy = load.busy.max(load.peak_busy);
 
         // The fraction of reads whose hedges fit. If none do, a sample sees the overload anyway.
-        let affordable = quorum * (concurrency / busy - 1.0);
-        if !(0.0..1.0).contains(&affordable) {
+        let hedge_headroom = quorum * (concurrency / busy - 1.0);
+        if !(0.0..1.0).contains(&hedge_headroom) {
             return None;
         }
         if self
@@ -59,9 +59,10 @@ impl Case {
         }
 
         // A read waits for the slowest member of its quorum.
-        let service = station.service.of(ServiceKind::ReplicaRead)?;
+        let service = station.service.get(ServiceKind::ReplicaRead)?;
         let read_time = |fraction| service.quantile(pow(fraction, 1.0 / quorum)).as_secs_f64();
-        let critical_wait = (read_time(quantile.as_f64()) - read_time(1.0 - affordable)).max(0.0);
+        let critical_wait =
+            (read_time(quantile.as_f64()) - read_time(1.0 - hedge_headroom)).max(0.0);
 
         // Waits have an exponential tail (Kingman, On queues in heavy traffic, JRSS B 24, 1962).
         let decay_rate = 2.0 * (concurrency - busy) / load.service;

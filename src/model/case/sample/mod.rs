@@ -16,29 +16,29 @@
 //! the expectation of the full counts (D. G. Horvitz, D. J. Thompson, A generalization of sampling
 //! without replacement from a finite universe, JASA 47, 1952).
 
+mod eligibility;
 mod hedge_storm;
-mod permission;
 mod queues;
 mod rare_writes;
 mod typical_weights;
 
 use std::ops::Range;
 
-use edgelag_base::{Duration, FlowIx, KeyId, PopulationIx, Time};
+use edgelag_base::{ClientGroupIx, Duration, FlowIx, KeyId, Time};
 
 use super::{Case, Item};
 use crate::workload::OpKind;
 
-pub use permission::SamplingObstacle;
+pub use eligibility::SamplingObstacle;
 pub use queues::{
-    Load, QueueBias, QueueModel, QueueRules, QueueSize, Reach, Resource, UnknownQueue,
+    Load, QueueBias, QueueImpact, QueueModel, QueueRules, QueueSize, Resource, UnmodeledQueue,
 };
-pub use rare_writes::{LossyPurge, RareWrites, chance_of_any};
+pub use rare_writes::{LossyPurge, RareWrites, occurrence_probability};
 pub use typical_weights::{TypicalWeights, WeightMeans};
 
 /// What each trial of a case simulates. The trials draw their keys and windows themselves.
 #[derive(Clone, Debug)]
-pub struct Sample {
+pub struct SamplingPlan {
     /// The strata of each group of namespaces that flows or streams of changes link.
     pub items: Vec<ItemStrata>,
     /// In the order of the namespaces of the case.
@@ -70,10 +70,10 @@ pub struct Sample {
     pub weights: Vec<TypicalWeights>,
 }
 
-impl Sample {
+impl SamplingPlan {
     /// Each key gets this many last writes in each gap. Three writes that are all concurrent are
     /// rare for a key that has none in a margin.
-    pub const WRITES_OF_A_GAP: u64 = 2;
+    pub const MAX_WRITES_PER_GAP: u64 = 2;
 
     /// The time that is measured in a trial, including the warm-up.
     pub fn measured_span(&self) -> Duration {
@@ -88,24 +88,24 @@ impl Sample {
 /// How the keys of one namespace are sampled.
 #[derive(Clone, Copy, Debug)]
 pub struct SampledNamespace {
-    /// The position of its strata in [`Sample::items`].
-    pub items: usize,
+    /// The position of its strata in [`SamplingPlan::items`].
+    pub strata_index: usize,
     /// The number of neighboring keys that form an item, and are drawn together; at least 1.
     pub keys_per_item: u32,
     /// The rate per second to which the reads of a hot key by one population are thinned, over all
     /// its locations. A key is hot if it has twice this rate.
-    pub thinned_reads: f64,
+    pub thinned_read_rate: f64,
     /// The most reads that one thinned read represents, at least 1. Heavier reads would add too
     /// much noise to a busy queue.
     pub max_thinning: u32,
     /// Thinning leaves a cache at least this many reads of a key per second, so that its entry
     /// neither becomes idle nor is evicted.
-    pub least_reads_of_a_cache: f64,
+    pub min_cache_read_rate: f64,
 }
 
 impl SampledNamespace {
     /// The keys that form an item.
-    pub fn keys_of(&self, item: Item) -> impl Iterator<Item = KeyId> + use<> {
+    pub fn item_keys(&self, item: Item) -> impl Iterator<Item = KeyId> + use<> {
         let first = item.0 * self.keys_per_item;
         (first..first + self.keys_per_item).map(KeyId)
     }
@@ -134,7 +134,7 @@ impl ItemStrata {
 #[derive(Clone, Debug)]
 pub struct Ranking {
     /// Whose shuffle gives the order; `None` for the order of their numbers.
-    pub shuffled_by: Option<Chooser>,
+    pub shuffled_by: Option<KeyChooser>,
     /// They cover all ranks, in order.
     pub bands: Vec<Band>,
 }
@@ -149,9 +149,9 @@ impl Ranking {
 
 /// A population, as it chooses the keys for one kind of operations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Chooser {
+pub struct KeyChooser {
     /// Its shuffle is drawn anew in each trial.
-    pub population: PopulationIx,
+    pub client_group: ClientGroupIx,
     /// `Read`, or `Write` for all kinds that write.
     pub kind: OpKind,
 }
@@ -175,8 +175,8 @@ impl Band {
     pub fn strata(&self) -> impl Iterator<Item = Range<u32>> {
         let ranks = u64::from(self.ranks.end - self.ranks.start);
         let count = u64::from(self.strata_count());
-        let start_of = move |stratum: u64| self.ranks.start + (stratum * ranks / count) as u32;
-        (0..count).map(move |stratum| start_of(stratum)..start_of(stratum + 1))
+        let first_rank = move |stratum: u64| self.ranks.start + (stratum * ranks / count) as u32;
+        (0..count).map(move |stratum| first_rank(stratum)..first_rank(stratum + 1))
     }
 }
 
@@ -200,7 +200,7 @@ impl SampledPeriod {
 }
 
 impl Case {
-    /// Returns true if a flow is one of [`Sample::rare_flows`].
+    /// Returns true if a flow is one of [`SamplingPlan::rare_flows`].
     pub fn oversamples(&self, flow: FlowIx) -> bool {
         self.sample
             .as_ref()
@@ -242,7 +242,7 @@ impl Case {
         let mut keys = 0;
         for (namespace, sampled) in self.namespaces.iter().zip(&sample.namespaces) {
             if namespace.change_stream.is_none() {
-                let items = sample.items[sampled.items].drawn_count();
+                let items = sample.items[sampled.strata_index].drawn_count();
                 keys += items * u64::from(sampled.keys_per_item);
             }
         }

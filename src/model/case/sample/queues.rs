@@ -13,8 +13,8 @@ use edgelag_base::math::{hypot, pow};
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RateLimit, StationIx, Time};
 
 use crate::cache::TtlFrom;
-use crate::case::needs::{Disturbance, Needs};
-use crate::case::{Case, MetricKey, Namespace, Population, Stat};
+use crate::case::constraints::{ExecutionConstraints, NonPoissonCause};
+use crate::case::{Case, ClientGroup, MetricKey, Namespace, Stat};
 use crate::quota::{PartitionLimit, QuotaRequest};
 use crate::replication::LagStep;
 use crate::station::{
@@ -23,17 +23,17 @@ use crate::station::{
 use crate::workload::OpKind;
 
 /// A queue is quiet if at most this share of requests waits, which no percentile up to p99.9 shows.
-const MAX_WAITING: f64 = 1e-4;
+const MAX_WAITING_PROBABILITY: f64 = 1e-4;
 /// Thresholds on errors can be far smaller, so rejections must be practically impossible.
-const MAX_REJECTED: f64 = 1e-9;
+const MAX_REJECTION_PROBABILITY: f64 = 1e-9;
 /// Long queues are at most this many times as long as with exponential service times.
 const MAX_VARIABILITY: f64 = 10.0;
 
 /// Waits grow as 1 / (1 − utilization). With this many standard errors to the capacity, the noise
 /// of the measured load raises the p99 of the wait by less than 4%.
-const ERRORS_TO_CAPACITY: f64 = 8.0;
+const HEADROOM_SIGMAS: f64 = 8.0;
 /// A load that exceeds the capacity by this many standard errors is an overload.
-const ERRORS_OF_OVERLOAD: f64 = 4.0;
+const OVERLOAD_SIGMAS: f64 = 4.0;
 
 /// A burst is negligible below this share of the usual fluctuation of the busy servers.
 const NEGLIGIBLE_BURST: f64 = 0.1;
@@ -61,34 +61,34 @@ pub struct Load {
     /// E(S²) / E(S) of the service times S, in seconds.
     pub service: f64,
     /// The standard error of `busy`, as a share of it.
-    pub error: f64,
+    pub relative_error: f64,
 }
 
 /// How a sample treats a [`Resource`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum QueueModel {
     /// No request waits or is rejected.
-    Quiet,
+    Uncontended,
     /// Requests wait as they would among all traffic.
     Busy,
     /// Waits and rejections may be wrong.
-    Unknown(UnknownQueue),
+    Unmodeled(UnmodeledQueue),
 }
 
 /// A queue, link or quota that a sample can't reproduce.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct UnknownQueue {
+pub struct UnmodeledQueue {
     /// Such as "the servers of `kv` in FRA".
     pub name: String,
     /// Why, as words that follow the name: "with hedged reads".
     pub reason: String,
     /// What it may change.
-    pub reach: Reach,
+    pub reach: QueueImpact,
 }
 
-/// What an [`UnknownQueue`] may change, in ascending order.
+/// What an [`UnmodeledQueue`] may change, in ascending order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub enum Reach {
+pub enum QueueImpact {
     /// When requests are served, and so what they return, but not how many there are.
     Timing,
     /// Also the number of requests, by retries, hedges, rejections or a long backlog.
@@ -97,17 +97,17 @@ pub enum Reach {
     Overload,
 }
 
-impl UnknownQueue {
+impl UnmodeledQueue {
     /// Whether the true value of a measure may differ from that of the sample.
-    pub fn affects(&self, measure: MetricKey) -> bool {
+    pub fn affects(&self, metric: MetricKey) -> bool {
         // Demand is known without simulating the queue.
-        if self.reach == Reach::Overload && measure == MetricKey::UTILIZATION {
+        if self.reach == QueueImpact::Overload && metric == MetricKey::UTILIZATION {
             return false;
         }
 
-        self.reach != Reach::Timing
-            || !measure.definition().counts_traffic
-            || measure.stat == Stat::Max
+        self.reach != QueueImpact::Timing
+            || !metric.definition().counts_traffic
+            || metric.stat == Stat::Max
     }
 }
 
@@ -156,14 +156,14 @@ impl Congestion {
     fn new(size: QueueSize, busy: f64, burst: f64) -> Congestion {
         let utilization = busy / size.concurrency;
         let waiting = waiting_probability(size.concurrency - burst, busy);
-        let rejected =
+        let rejection_probability =
             |slots| waiting * pow(utilization.min(1.0), f64::from(slots) / MAX_VARIABILITY);
         Congestion {
             utilization,
             waiting_probability: waiting,
             may_reject: size
                 .slots
-                .is_some_and(|slots| rejected(slots) > MAX_REJECTED),
+                .is_some_and(|slots| rejection_probability(slots) > MAX_REJECTION_PROBABILITY),
         }
     }
 }
@@ -171,9 +171,9 @@ impl Congestion {
 /// Decides the [`QueueModel`] of each resource of a case.
 pub struct QueueRules<'a> {
     case: &'a Case,
-    needs: Needs,
+    constraints: ExecutionConstraints,
     /// The highest rate of any stream, divided by its mean rate; at least 1.
-    swing: f64,
+    peak_to_mean: f64,
 }
 
 impl<'a> QueueRules<'a> {
@@ -181,54 +181,58 @@ impl<'a> QueueRules<'a> {
     pub fn new(case: &'a Case) -> QueueRules<'a> {
         QueueRules {
             case,
-            needs: Needs::for_case(case),
-            swing: case.highest_factor() * daily_swing(case),
+            constraints: ExecutionConstraints::for_case(case),
+            peak_to_mean: case.max_peak_factor() * daily_peak_to_mean(case),
         }
     }
 
     /// Decides how a sample treats a resource under this load.
     pub fn model(&self, resource: Resource, load: Load) -> QueueModel {
         if load.busy == 0.0 {
-            return QueueModel::Quiet;
+            return QueueModel::Uncontended;
         }
 
         let size = self.case.queue_size(resource);
         let burst = self.largest_burst(resource, load.service);
-        let congestion = Congestion::new(size, load.peak_busy.max(load.busy * self.swing), burst);
-        let negligible_wait = NEGLIGIBLE_WAIT * self.shortest_trip(resource);
-        let holds_up_copies = self.further_copies(resource) * load.service > negligible_wait;
+        let congestion = Congestion::new(
+            size,
+            load.peak_busy.max(load.busy * self.peak_to_mean),
+            burst,
+        );
+        let negligible_wait = NEGLIGIBLE_WAIT * self.min_replica_delay(resource);
+        let delays_fanout = self.fanout_backlog(resource) * load.service > negligible_wait;
         let is_scattered = size.sharding.balance == Balance::Scattered;
-        if congestion.waiting_probability <= MAX_WAITING
+        if congestion.waiting_probability <= MAX_WAITING_PROBABILITY
             && !congestion.may_reject
-            && !holds_up_copies
+            && !delays_fanout
             && !is_scattered
         {
-            return QueueModel::Quiet;
+            return QueueModel::Uncontended;
         }
 
-        let error = hypot(load.error, self.error_of_sizes(resource));
+        let error = hypot(load.relative_error, self.value_size_error(resource));
         let is_near_limit = congestion.may_reject
-            || congestion.utilization * (1.0 + ERRORS_TO_CAPACITY * error) >= 1.0;
+            || congestion.utilization * (1.0 + HEADROOM_SIGMAS * error) >= 1.0;
         let follows_load = matches!(resource, Resource::Servers(_));
-        let mildest = if follows_load {
-            Disturbance::Irregularity
+        let min_severity = if follows_load {
+            NonPoissonCause::Irregularity
         } else {
-            Disturbance::Variation
+            NonPoissonCause::Variation
         };
         let mean_wait =
             congestion.waiting_probability * load.service / (2.0 * (size.concurrency - load.busy));
 
         let reason = if is_scattered {
             "with hot keys on unknown machines".to_owned()
-        } else if let Some(feature) = self.needs.worst_disturbance(mildest) {
+        } else if let Some(feature) = self.constraints.worst_non_poisson_feature(min_severity) {
             format!("with {feature}")
         } else if is_near_limit && !follows_load {
             "near or above the limit".to_owned()
-        } else if congestion.may_reject && self.retries_meet_full_queue(size, load.service) {
+        } else if congestion.may_reject && self.retries_hit_full_queue(size, load.service) {
             "with a short queue and quick retries".to_owned()
         } else if burst > self.max_burst(resource, load.service) {
             "with batches, purges or joint expiries".to_owned()
-        } else if holds_up_copies {
+        } else if delays_fanout {
             "with writes that go to several replicas".to_owned()
         } else if !follows_load && mean_wait > negligible_wait {
             "with replicas so close together".to_owned()
@@ -238,17 +242,23 @@ impl<'a> QueueRules<'a> {
             return QueueModel::Busy;
         };
 
-        let reach = if self.is_overloaded(resource, Load { error, ..load }) {
-            Reach::Overload
+        let impact = if self.is_overloaded(
+            resource,
+            Load {
+                relative_error: error,
+                ..load
+            },
+        ) {
+            QueueImpact::Overload
         } else if is_near_limit || is_scattered || self.waits_change_traffic() {
-            Reach::Traffic
+            QueueImpact::Traffic
         } else {
-            Reach::Timing
+            QueueImpact::Timing
         };
-        QueueModel::Unknown(UnknownQueue {
+        QueueModel::Unmodeled(UnmodeledQueue {
             name: self.case.resource_name(resource),
             reason,
-            reach,
+            reach: impact,
         })
     }
 
@@ -271,7 +281,7 @@ impl<'a> QueueRules<'a> {
     /// Returns the largest burst that drains within one service time, or that network delays hide.
     fn max_burst(&self, resource: Resource, service: f64) -> f64 {
         let concurrency = self.case.queue_size(resource).concurrency;
-        let trip = self.shortest_trip(resource);
+        let trip = self.min_replica_delay(resource);
         match resource {
             Resource::Servers(_) if trip.is_finite() => {
                 concurrency * (NEGLIGIBLE_WAIT * trip / service).max(1.0)
@@ -283,11 +293,11 @@ impl<'a> QueueRules<'a> {
 
     /// Returns true if a retry comes back before a short queue has drained, so that it isn't
     /// independent of the attempt before it.
-    fn retries_meet_full_queue(&self, size: QueueSize, service: f64) -> bool {
+    fn retries_hit_full_queue(&self, size: QueueSize, service: f64) -> bool {
         /// Longer queues fill up only in an overload, and then stay full anyway.
         const SHORT_QUEUE: u32 = 100;
         /// New arrivals keep a queue full for several times as long as it takes to drain.
-        const DRAINS_TO_FORGET: f64 = 5.0;
+        const RECOVERY_DRAIN_TIMES: f64 = 5.0;
 
         let Some(slots) = size.slots.filter(|&slots| slots < SHORT_QUEUE) else {
             return false;
@@ -295,35 +305,41 @@ impl<'a> QueueRules<'a> {
         let drain_time = f64::from(slots + 1) * service / size.concurrency;
         let mut rules = self
             .case
-            .populations
+            .client_groups
             .iter()
             .filter_map(|clients| clients.retries);
-        rules.any(|rule| rule.mean_backoff_nanos(0) / 1e9 < DRAINS_TO_FORGET * drain_time)
+        rules.any(|rule| rule.mean_backoff_nanos(0) / 1e9 < RECOVERY_DRAIN_TIMES * drain_time)
     }
 
     /// The copies of one write that queue behind the first one.
-    fn further_copies(&self, resource: Resource) -> f64 {
+    fn fanout_backlog(&self, resource: Resource) -> f64 {
         let Resource::Link(_) = resource else {
             return 0.0;
         };
 
-        let written = self
+        let written_namespaces = self
             .case
             .namespace_indices()
-            .filter(|&it| self.case.write_rate(it) > 0.0);
-        let replicas = written.map(|it| self.case.namespaces[it].placement.count());
+            .filter(|&index| self.case.write_rate(index) > 0.0);
+        let replicas =
+            written_namespaces.map(|index| self.case.namespaces[index].placement.count());
         f64::from(replicas.max().unwrap_or(0).saturating_sub(2))
     }
 
     /// The relative error of the load of a link that comes from the sizes of the drawn keys. A
     /// sample without any of a few huge values can't show it.
-    fn error_of_sizes(&self, resource: Resource) -> f64 {
+    fn value_size_error(&self, resource: Resource) -> f64 {
         let Resource::Link(_) = resource else {
             return 0.0;
         };
 
-        let catalogs = self.case.namespaces.iter().map(|it| &it.catalog);
-        let variances = catalogs.map(|it| it.size_of_a_byte() / it.mean_size().max(1.0) - 1.0);
+        let catalogs = self
+            .case
+            .namespaces
+            .iter()
+            .map(|namespace| &namespace.catalog);
+        let variances = catalogs
+            .map(|catalog| catalog.length_biased_mean_size() / catalog.mean_size().max(1.0) - 1.0);
         (variances.fold(0.0, f64::max) / self.case.simulated_keys() as f64).sqrt()
     }
 
@@ -331,57 +347,70 @@ impl<'a> QueueRules<'a> {
     /// the longer those wait, so the queues behind them don't grow without bound.
     fn is_overloaded(&self, resource: Resource, load: Load) -> bool {
         let size = self.case.queue_size(resource);
-        let mut namespaces = self.namespaces_behind(resource);
-        let is_behind_caches = namespaces.any(|it| self.case.namespaces[it].has_caches());
+        let mut namespaces = self.namespaces_using(resource);
+        let is_behind_caches = namespaces.any(|index| self.case.namespaces[index].has_caches());
 
-        let at_least = load.busy * (1.0 - ERRORS_OF_OVERLOAD * load.error);
+        let min_busy = load.busy * (1.0 - OVERLOAD_SIGMAS * load.relative_error);
         size.slots.is_none()
             && !is_behind_caches
-            && !self.needs.is_disturbed_by(Disturbance::Bursts)
-            && !self.needs.is_disturbed_by(Disturbance::Surges)
-            && at_least > size.concurrency * self.swing
+            && !self
+                .constraints
+                .has_non_poisson_cause(NonPoissonCause::Bursts)
+            && !self
+                .constraints
+                .has_non_poisson_cause(NonPoissonCause::Surges)
+            && min_busy > size.concurrency * self.peak_to_mean
     }
 
     fn waits_change_traffic(&self) -> bool {
         let Case {
             namespaces,
-            populations,
+            client_groups,
             ..
         } = self.case;
-        let times_out = |it: &Namespace| it.timeout.or(it.write_timeout).is_some();
+        let times_out =
+            |namespace: &Namespace| namespace.timeout.or(namespace.write_timeout).is_some();
 
-        self.needs.is_disturbed_by(Disturbance::Feedback)
+        self.constraints
+            .has_non_poisson_cause(NonPoissonCause::Feedback)
             || namespaces.iter().any(times_out)
-            || populations.iter().any(|it| it.timeout.is_some())
+            || client_groups.iter().any(|group| group.timeout.is_some())
     }
 
     /// The expected number of requests that arrive within one `service` time because of one event.
     fn largest_burst(&self, resource: Resource, service: f64) -> f64 {
         let has_unseen_surges = !matches!(resource, Resource::Servers(_))
-            && self.needs.is_disturbed_by(Disturbance::Surges);
-        if has_unseen_surges || self.needs.is_disturbed_by(Disturbance::Bursts) {
+            && self
+                .constraints
+                .has_non_poisson_cause(NonPoissonCause::Surges);
+        if has_unseen_surges
+            || self
+                .constraints
+                .has_non_poisson_cause(NonPoissonCause::Bursts)
+        {
             return f64::INFINITY;
         }
 
         let machines = f64::from(self.case.queue_size(resource).sharding.machines);
         let burst = |index: NamespaceIx| {
-            self.case.writes_at_once(index) / machines + self.case.fetches_at_once(index, service)
+            self.case.write_burst_size(index) / machines
+                + self.case.fetch_burst_size(index, service)
         };
-        self.namespaces_behind(resource).map(burst).sum::<f64>() * self.swing
+        self.namespaces_using(resource).map(burst).sum::<f64>() * self.peak_to_mean
     }
 
     /// The shortest trip between two replicas that send each other requests through a resource, in
     /// seconds; infinite if there are none.
-    fn shortest_trip(&self, resource: Resource) -> f64 {
-        let namespaces = self.namespaces_behind(resource);
-        let trips =
-            namespaces.flat_map(|it| self.case.trips_between_replicas(&self.case.namespaces[it]));
+    fn min_replica_delay(&self, resource: Resource) -> f64 {
+        let namespaces = self.namespaces_using(resource);
+        let trips = namespaces
+            .flat_map(|index| self.case.inter_replica_delays(&self.case.namespaces[index]));
         trips.min().map_or(f64::INFINITY, Duration::as_secs_f64)
     }
 
     /// The namespaces whose writes or fetches may use a resource. The first tier of caches gets
     /// each read as it comes, whatever happens behind it.
-    fn namespaces_behind(&self, resource: Resource) -> impl Iterator<Item = NamespaceIx> {
+    fn namespaces_using(&self, resource: Resource) -> impl Iterator<Item = NamespaceIx> {
         let case = self.case;
         case.namespace_indices()
             .filter(move |&index| match resource {
@@ -411,10 +440,10 @@ impl<'a> QueueRules<'a> {
 
         let station = &self.case.stations[station];
         let has_caches = self.case.namespaces.iter().any(Namespace::has_caches);
-        station.owner == StationOwner::Site
+        station.owner == StationOwner::Location
             && has_caches
-            && station.service.of(ServiceKind::Fill).is_some()
-            && self.namespaces_behind(resource).next().is_some()
+            && station.service.get(ServiceKind::Fill).is_some()
+            && self.namespaces_using(resource).next().is_some()
     }
 }
 
@@ -422,15 +451,17 @@ impl Case {
     /// All that the requests of different keys compete for.
     pub fn resources(&self) -> Vec<Resource> {
         let stations = self.limited_stations();
-        let mut resources: Vec<_> = stations.map(|(it, _)| Resource::Servers(it)).collect();
+        let mut resources: Vec<_> = stations
+            .map(|(station, _)| Resource::Servers(station))
+            .collect();
 
         let locations = (0..self.bandwidths.len()).map(LocationIx::from_position);
-        let limited = locations.filter(|&at| self.bandwidth(at).is_some());
-        resources.extend(limited.map(Resource::Link));
+        let limited_locations = locations.filter(|&at| self.bandwidth(at).is_some());
+        resources.extend(limited_locations.map(Resource::Link));
 
         for index in self.namespace_indices() {
             let quota = self.namespaces[index].quota;
-            let is_set = |&limit: &_| quota.is_some_and(|it| it.rate_of(limit).is_some());
+            let is_set = |&limit: &_| quota.is_some_and(|quota| quota.rate_for(limit).is_some());
             let limits = PartitionLimit::ALL.into_iter().filter(is_set);
             resources.extend(limits.map(|limit| Resource::Quota(index, limit)));
         }
@@ -453,31 +484,32 @@ impl Case {
     /// and an even share of the rest.
     pub fn quota_load(&self, index: NamespaceIx, limit: PartitionLimit, reads: f64) -> Load {
         let quota = self.namespaces[index].quota;
-        let even_share = quota.map_or(1.0, |it| 1.0 / f64::from(it.partitions));
-        let of_partition = |kind| (self.share_of_hottest_key(index, kind) + even_share).min(1.0);
+        let even_fraction = quota.map_or(1.0, |quota| 1.0 / f64::from(quota.partitions));
+        let partition_fraction =
+            |kind| (self.hottest_key_fraction(index, kind) + even_fraction).min(1.0);
 
         let mut requests = 0.0;
         if limit.applies_to(QuotaRequest::Read) {
-            requests += reads * of_partition(OpKind::Read);
+            requests += reads * partition_fraction(OpKind::Read);
         }
         if limit.applies_to(QuotaRequest::Write) {
-            requests += self.write_rate(index) * of_partition(OpKind::Write);
+            requests += self.write_rate(index) * partition_fraction(OpKind::Write);
         }
 
         let service = self
             .rate_limit(index, limit)
-            .map_or(0.0, |it| it.burst() / it.as_per_second());
+            .map_or(0.0, |rate| rate.burst() / rate.as_per_second());
         Load {
             busy: requests * service,
             peak_busy: 0.0,
             service,
-            error: 0.0,
+            relative_error: 0.0,
         }
     }
 
     /// One of the limits of a namespace's quota, if it is set.
     pub fn rate_limit(&self, index: NamespaceIx, limit: PartitionLimit) -> Option<RateLimit> {
-        self.namespaces[index].quota?.rate_of(limit)
+        self.namespaces[index].quota?.rate_for(limit)
     }
 
     pub fn queue_size(&self, resource: Resource) -> QueueSize {
@@ -506,17 +538,19 @@ impl Case {
     }
 
     /// The largest share that one key has among the operations of any clients of a namespace.
-    pub fn share_of_hottest_key(&self, index: NamespaceIx, kind: OpKind) -> f64 {
-        let usual = self.namespaces[index].catalog.popularity();
-        let share = |clients: &Population| {
-            let own = clients.keys_for(kind).map(|keys| &keys.popularity);
-            own.unwrap_or(usual).share(KeyId(0), Time::ZERO)
+    pub fn hottest_key_fraction(&self, index: NamespaceIx, kind: OpKind) -> f64 {
+        let default_popularity = self.namespaces[index].catalog.popularity();
+        let fraction = |clients: &ClientGroup| {
+            let group_popularity = clients.keys_for(kind).map(|keys| &keys.popularity);
+            group_popularity
+                .unwrap_or(default_popularity)
+                .fraction(KeyId(0), Time::ZERO)
         };
-        self.clients(index).map(share).fold(0.0, f64::max)
+        self.clients(index).map(fraction).fold(0.0, f64::max)
     }
 
     /// The writes that a replica receives together, because they were batched or held up.
-    fn writes_at_once(&self, index: NamespaceIx) -> f64 {
+    fn write_burst_size(&self, index: NamespaceIx) -> f64 {
         /// Longer delays than one of this many are too rare to matter.
         const DRAWS: f64 = 100.0;
 
@@ -524,27 +558,27 @@ impl Case {
             policy, placement, ..
         } = &self.namespaces[index];
         let spread =
-            |lag: &Dist<Duration>| lag.rare(DRAWS).as_secs_f64() - lag.median().as_secs_f64();
+            |lag: &Dist<Duration>| lag.tail_bound(DRAWS).as_secs_f64() - lag.median().as_secs_f64();
 
         // With no room for random lags, the typical lag is the interval between transfers.
         let mut seconds = policy
             .typical_lag(placement.count(), Duration::ZERO)
             .as_secs_f64();
-        if policy.lacks_writes_until_used(false) && policy.time_to_repair() < Duration::MAX {
+        if policy.repairs_lazily(false) && policy.time_to_repair() < Duration::MAX {
             seconds += policy.time_to_repair().as_secs_f64();
         }
         if policy.keeps_message_order() {
             // A replay lag starts only after the write has left its server.
-            let lag_of = |replica| {
+            let receive_lag = |replica| {
                 let lags = policy.lags()?;
-                Some(&lags.distributions()[lags.position(LagStep::Receive, replica)?])
+                Some(&lags.distributions()[lags.distribution_index(LagStep::Receive, replica)?])
             };
             seconds += placement
                 .replicas()
-                .filter_map(lag_of)
+                .filter_map(receive_lag)
                 .map(spread)
                 .fold(0.0, f64::max);
-            seconds += self.network.rare_extra_delay(DRAWS).as_secs_f64();
+            seconds += self.network.extra_delay_tail_bound(DRAWS).as_secs_f64();
         }
         for stream in self.streams_into(index) {
             seconds += stream.batch.as_secs_f64() + stream.lag.as_ref().map_or(0.0, spread);
@@ -554,13 +588,13 @@ impl Case {
 
     /// The fetches within this many seconds after several caches have lost an entry together, by a
     /// batch of purges or because they share its time of expiry.
-    fn fetches_at_once(&self, index: NamespaceIx, seconds: f64) -> f64 {
+    fn fetch_burst_size(&self, index: NamespaceIx, seconds: f64) -> f64 {
         let namespace = &self.namespaces[index];
         let writes = self.write_rate(index);
-        let has_expiries = self.writers(index).any(|it| it.expires.is_some());
+        let has_expiries = self.writers(index).any(|group| group.expires.is_some());
 
-        let reads: f64 = self.clients(index).map(Population::reads_per_second).sum();
-        let of_hottest = reads * self.share_of_hottest_key(index, OpKind::Read) * seconds;
+        let reads: f64 = self.clients(index).map(ClientGroup::reads_per_second).sum();
+        let hottest_key_reads = reads * self.hottest_key_fraction(index, OpKind::Read) * seconds;
         let mut fetches: f64 = 0.0;
         for tier in namespace.tiers() {
             let purge = tier.purge.as_ref();
@@ -570,26 +604,29 @@ impl Case {
             }
 
             let caches = namespace.visibility.readers.len() as f64 * f64::from(tier.sub_caches);
-            let keys = 1.0 + writes * purge.map_or(0.0, |it| it.batch.as_secs_f64());
-            fetches = fetches.max(keys * of_hottest.min(caches - 1.0));
+            let keys = 1.0 + writes * purge.map_or(0.0, |purge| purge.batch.as_secs_f64());
+            fetches = fetches.max(keys * hottest_key_reads.min(caches - 1.0));
         }
         fetches
     }
 }
 
 /// The highest rate of any stream that follows the day, divided by its mean rate; at least 1.
-fn daily_swing(case: &Case) -> f64 {
-    const TIMES: u64 = 96;
+fn daily_peak_to_mean(case: &Case) -> f64 {
+    const STEPS: u64 = 96;
 
-    let step = case.duration.as_nanos() / TIMES;
-    let streams = case.populations.iter().flat_map(|clients| &clients.streams);
-    let mut swing: f64 = 1.0;
-    for stream in streams.filter(|stream| stream.process.follows_day()) {
-        let times = (0..=TIMES).map(|index| Time::ZERO + Duration::from_nanos(index * step));
-        let highest = times
+    let step = case.duration.as_nanos() / STEPS;
+    let streams = case
+        .client_groups
+        .iter()
+        .flat_map(|clients| &clients.streams);
+    let mut max_ratio: f64 = 1.0;
+    for stream in streams.filter(|stream| stream.process.has_daily_cycle()) {
+        let times = (0..=STEPS).map(|index| Time::ZERO + Duration::from_nanos(index * step));
+        let peak_rate = times
             .map(|at| stream.process.rate_at(at))
             .fold(0.0, f64::max);
-        swing = swing.max(highest / stream.process.per_second(case.duration));
+        max_ratio = max_ratio.max(peak_rate / stream.process.mean_rate(case.duration));
     }
-    swing
+    max_ratio
 }

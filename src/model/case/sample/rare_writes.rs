@@ -34,19 +34,21 @@ impl RareWrites {
 
     /// The probability that a key is split in a pair, if it has this many writes per second and
     /// stands for `stratum` keys. It is just high enough that each of its writes counts once.
-    pub fn split_chance(self, rate: f64, stratum: f64) -> f64 {
+    pub fn split_probability(self, rate: f64, stratum_size: f64) -> f64 {
         if !self.is_rare(rate) {
             return 0.0;
         }
-        (2.0 * self.windows * stratum * chance_of_any(rate * self.padded_window)).min(1.0)
+        (2.0 * self.windows * stratum_size * occurrence_probability(rate * self.padded_window))
+            .min(1.0)
     }
 
     /// How many times as often such a key is written in the sample as in the traffic; at least 1.
-    pub fn boost(self, rate: f64, stratum: f64) -> f64 {
+    pub fn boost(self, rate: f64, stratum_size: f64) -> f64 {
         if !self.is_rare(rate) {
             return 1.0;
         }
-        self.split_chance(rate, stratum) / (2.0 * chance_of_any(rate * self.padded_window))
+        self.split_probability(rate, stratum_size)
+            / (2.0 * occurrence_probability(rate * self.padded_window))
     }
 
     /// Whether a key with this many writes per second seldom loses a purge in a window, even if it
@@ -57,13 +59,13 @@ impl RareWrites {
 
     /// As [`RareWrites::boost`], for the writes that lose a purge, and a key that stands for
     /// itself.
-    pub fn boost_of_losses(self, rate: f64, hazard: f64) -> f64 {
-        let of_writes = self.boost(rate, 1.0);
+    pub fn loss_boost(self, rate: f64, hazard: f64) -> f64 {
+        let write_factor = self.boost(rate, 1.0);
         if !self.has_rare_losses(rate, hazard) {
-            return of_writes;
+            return write_factor;
         }
-        let of_losses = 0.5 / chance_of_any(self.expected_losses(rate, hazard));
-        self.windows.min(of_writes * of_losses)
+        let loss_factor = 0.5 / occurrence_probability(self.expected_losses(rate, hazard));
+        self.windows.min(write_factor * loss_factor)
     }
 
     fn expected_losses(self, rate: f64, hazard: f64) -> f64 {
@@ -87,7 +89,7 @@ impl Case {
     pub fn lossy_purges(&self, index: NamespaceIx) -> Vec<LossyPurge> {
         let lossy = |caches: CacheGroup| {
             let (_, purge) = caches.purge(&self.namespaces[index])?;
-            purge.is_lost_alone().then(|| LossyPurge {
+            purge.has_independent_loss().then(|| LossyPurge {
                 namespace: index,
                 caches,
                 hazard: -ln_1p(-purge.loss.as_f64()),
@@ -101,6 +103,6 @@ impl Case {
 }
 
 /// The probability of at least one event of a Poisson process, if this many are expected.
-pub fn chance_of_any(expected: f64) -> f64 {
+pub fn occurrence_probability(expected: f64) -> f64 {
     -exp_m1(-expected)
 }

@@ -10,7 +10,7 @@ use crate::workload::OpKind;
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct WeightMeans {
     /// The mean over the simulated operations.
-    pub of_simulated: f64,
+    pub arithmetic: f64,
     /// The mean over the operations that they stand for, Σw² / Σw. It is greater if weights differ.
     pub typical: f64,
 }
@@ -18,13 +18,13 @@ pub struct WeightMeans {
 impl WeightMeans {
     /// Those of operations that are all simulated.
     pub const ONE: WeightMeans = WeightMeans {
-        of_simulated: 1.0,
+        arithmetic: 1.0,
         typical: 1.0,
     };
 
     fn max(self, other: WeightMeans) -> WeightMeans {
         WeightMeans {
-            of_simulated: self.of_simulated.max(other.of_simulated),
+            arithmetic: self.arithmetic.max(other.arithmetic),
             typical: self.typical.max(other.typical),
         }
     }
@@ -53,27 +53,27 @@ impl TypicalWeights {
     };
 
     /// The typical weight of a read.
-    pub fn of_read(self) -> f64 {
+    pub fn read_weight(self) -> f64 {
         self.reads.typical * self.time.typical
     }
 
     /// The typical weight of a write.
-    pub fn of_write(self) -> f64 {
+    pub fn write_weight(self) -> f64 {
         self.writes.typical * self.time.typical
     }
 
     /// The typical weight of these operations; of the heavier kind if they include both.
-    pub fn of(self, op: OpLabel) -> f64 {
+    pub fn weight_for(self, op: OpLabel) -> f64 {
         match op {
-            OpLabel::Op(OpKind::Read) => self.of_read(),
-            OpLabel::Op(_) | OpLabel::AllWrites => self.of_write(),
-            _ => self.of_read().max(self.of_write()),
+            OpLabel::Op(OpKind::Read) => self.read_weight(),
+            OpLabel::Op(_) | OpLabel::AllWrites => self.write_weight(),
+            _ => self.read_weight().max(self.write_weight()),
         }
     }
 
     /// The expected number of simulated writes behind a weighted count.
     pub fn simulated_writes(self, count: f64) -> f64 {
-        count / (self.writes.of_simulated * self.time.of_simulated)
+        count / (self.writes.arithmetic * self.time.arithmetic)
     }
 
     /// The weights within a time that is simulated in full.
@@ -104,17 +104,19 @@ impl Case {
     }
 
     /// The greatest weights in the namespaces of a flow.
-    pub fn typical_weights_of_flow(&self, flow: &Flow) -> TypicalWeights {
-        let of_steps = flow
+    pub fn typical_flow_weights(&self, flow: &Flow) -> TypicalWeights {
+        let step_weights = flow
             .steps
             .iter()
             .map(|step| self.typical_weights(step.namespace));
-        of_steps.fold(TypicalWeights::ONE, TypicalWeights::max)
+        step_weights.fold(TypicalWeights::ONE, TypicalWeights::max)
     }
 
     /// The greatest weights in all namespaces, which share the servers.
-    pub fn greatest_typical_weights(&self) -> TypicalWeights {
-        let all = self.sample.iter().flat_map(|sample| &sample.weights);
-        all.copied().fold(TypicalWeights::ONE, TypicalWeights::max)
+    pub fn max_typical_weights(&self) -> TypicalWeights {
+        let weights = self.sample.iter().flat_map(|sample| &sample.weights);
+        weights
+            .copied()
+            .fold(TypicalWeights::ONE, TypicalWeights::max)
     }
 }

@@ -9,8 +9,8 @@ use edgelag_base::{Duration, ReplicaIx, Time, defaults};
 use crate::replication::config::ConfigError;
 use crate::replication::context::PolicyContext;
 use crate::replication::effect::{Delivery, Effect, Message, Participant, Timer};
-use crate::replication::exchange::Exchange;
 use crate::replication::placement::Placement;
+use crate::replication::replica_op::ReplicaOp;
 
 /// Hinted handoff: writes that a replica missed are stored and delivered later.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
@@ -45,7 +45,7 @@ impl HintsSpec {
     pub(super) fn is_within_window(
         &self,
         home: ReplicaIx,
-        write: &Exchange,
+        write: &ReplicaOp,
         placement: &Placement,
     ) -> bool {
         let Some(window) = self.window else {
@@ -55,7 +55,7 @@ impl HintsSpec {
         // For a replica that is not known to be down, this is `NEVER`. `since` then saturates at
         // zero, which is within any window.
         let down_since = placement.down_since(write.coordinator, home);
-        write.begun.since(down_since) <= window
+        write.started_at.since(down_since) <= window
     }
 
     /// Schedules the next attempt of `holder` to deliver a hint to `home`. The model has no store
@@ -78,7 +78,7 @@ impl HintsSpec {
         &self,
         holder: Participant,
         home: ReplicaIx,
-        write: &Exchange,
+        write: &ReplicaOp,
         context: &mut PolicyContext,
     ) {
         if context.now >= Time::END || context.holds(home, write) {
@@ -86,8 +86,8 @@ impl HintsSpec {
         }
 
         let is_known_down = context.placement.is_known_down(write.coordinator, home);
-        let is_in_transit = write.needs_no_store.contains(home);
-        if !is_known_down && !is_in_transit {
+        let is_in_flight = write.needs_no_store.contains(home);
+        if !is_known_down && !is_in_flight {
             context.effects.push(Effect::Send {
                 from: holder,
                 to: Participant::Replica(home),

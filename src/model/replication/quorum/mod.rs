@@ -1,6 +1,6 @@
 //! Leaderless replication with N, R and W, as in Dynamo (DeCandia et al., SOSP 2007) and modeled
 //! by PBS (Bailis et al., VLDB 2012). A write commits when W acknowledgments have reached the
-//! coordinator; [`Scope`] says which acknowledgments count. Reads change replicas only through
+//! coordinator; [`QuorumScope`] says which acknowledgments count. Reads change replicas only through
 //! read repair.
 //!
 //! The N replicas that store a key are its *home replicas*. In a sloppy quorum, a *stand-in* takes
@@ -12,26 +12,26 @@ pub(super) mod spec;
 
 pub(crate) use hints::HintsSpec;
 use regions::Regions;
-pub use spec::{Coordinator, QuorumSpec, Scope, majority};
+pub use spec::{Coordinator, QuorumScope, QuorumSpec, majority};
 pub(crate) use spec::{ReadRepair, ReadsTo, WritesTo};
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
 
+use super::capabilities::{Capabilities, Propagation, Recovery, ReplicationScope, Writer};
 use super::config::{ConfigError, FindLocation};
-use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
 use super::epidemic::Epidemic;
-use super::exchange::{Exchange, ExchangeKind};
-use super::first_of::{Asked, FirstOf};
+use super::first_responses::{FirstResponses, ReadTargets};
+use super::gossip_schedule::GossipScheduleSpec;
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
 use super::placement::Placement;
-use super::pool::{ReplicaPool, Selection};
+use super::pool::{ReplicaChoice, ReplicaPool};
 use super::protocol::Protocol;
 use super::read_plan::{ReadPath, ReadPlan};
+use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::replica_set::ReplicaSet;
 use super::requester::Destination;
-use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 use crate::hedge_delay::HedgeAfter;
 
 /// The three numbers that define a quorum.
@@ -64,7 +64,9 @@ impl ResolvedCoordinator {
             Coordinator::Local => Ok(ResolvedCoordinator::Local),
             Coordinator::At(name) => match find_location(name) {
                 Some(location) => {
-                    let first_node = placement.replica_at(location).map(|it| placement.at[it]);
+                    let first_node = placement
+                        .replica_at(location)
+                        .map(|replica| placement.at[replica]);
                     Ok(ResolvedCoordinator::At(first_node.unwrap_or(location)))
                 }
                 None => Err(ConfigError::new(
@@ -87,7 +89,7 @@ pub struct Quorum {
     writes_to: WritesTo,
     read_repair: ReadRepair,
     hints: Option<HintsSpec>,
-    anti_entropy: Option<ContactsSpec>,
+    anti_entropy: Option<GossipScheduleSpec>,
     hedge: Option<HedgeAfter>,
 }
 
@@ -192,20 +194,20 @@ impl Quorum {
     }
 
     fn read_plan(&self) -> ReadPlan {
-        let asked = Asked::Pool {
+        let targets = ReadTargets::Pool {
             pool: self.pool.clone(),
             selection: self.selection(),
             hedge: self.hedge,
             write_quorum: self.w,
         };
-        ReadPlan::FirstOf(FirstOf {
-            asked,
+        ReadPlan::FirstOf(FirstResponses {
+            targets,
             repair: self.read_repair,
         })
     }
 
-    fn selection(&self) -> Selection {
-        Selection {
+    fn selection(&self) -> ReplicaChoice {
+        ReplicaChoice {
             reads_to: self.reads_to,
             needed: self.r,
         }
@@ -214,7 +216,7 @@ impl Quorum {
     fn forgets_deletes(&self) -> bool {
         self.anti_entropy
             .as_ref()
-            .is_some_and(ContactsSpec::forgets_deletes)
+            .is_some_and(GossipScheduleSpec::expires_tombstones)
     }
 
     /// Whether every write goes to all replicas and waits for any W acknowledgments, and every
@@ -230,14 +232,14 @@ impl Quorum {
 /// Availability.
 impl Quorum {
     /// Whether the coordinator knows that too few replicas are available for an operation.
-    pub(super) fn lacks_replicas(&self, exchange: &Exchange, placement: &Placement) -> bool {
+    pub(super) fn lacks_replicas(&self, replica_op: &ReplicaOp, placement: &Placement) -> bool {
         // `available.count()` would be too low if the namespace has more replicas than a
         // `ReplicaSet` can hold, so `count` is kept separately.
         let mut available = ReplicaSet::EMPTY;
         let mut count = 0;
         let mut count_if_available = |home| {
-            let replica = self.pool.home_or_stand_in(home, exchange, placement);
-            let is_down = placement.is_known_down(exchange.coordinator, replica);
+            let replica = self.pool.home_or_stand_in(home, replica_op, placement);
+            let is_down = placement.is_known_down(replica_op.coordinator, replica);
 
             // One stand-in for two home replicas counts once.
             if !is_down && !available.contains(replica) {
@@ -246,17 +248,17 @@ impl Quorum {
             }
         };
 
-        if exchange.kind == ExchangeKind::Read {
+        if replica_op.kind == ReplicaOpKind::Read {
             self.pool
-                .select(self.selection(), exchange, placement, count_if_available);
-            return count < self.pool.needed(self.selection(), exchange);
+                .select(self.selection(), replica_op, placement, count_if_available);
+            return count < self.pool.quorum_size(self.selection(), replica_op);
         }
 
-        for home in self.pool.homes(exchange.key, placement).iter() {
+        for home in self.pool.homes(replica_op.key, placement).iter() {
             count_if_available(home);
         }
         match &self.pool.regions {
-            Some(regions) => !regions.is_write_quorum(available, self.w, exchange, placement),
+            Some(regions) => !regions.is_write_quorum(available, self.w, replica_op, placement),
             None => count < self.w,
         }
     }
@@ -264,7 +266,7 @@ impl Quorum {
 
 /// Writes, with hinted handoff and anti-entropy.
 impl Quorum {
-    fn write(&self, write: &Exchange, context: &mut PolicyContext) {
+    fn write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         let placement = context.placement;
 
         if self.writes_to == WritesTo::Random {
@@ -289,12 +291,17 @@ impl Quorum {
         }
     }
 
-    fn receive_write_ack(&self, by: ReplicaIx, write: &mut Exchange, context: &mut PolicyContext) {
+    fn receive_write_ack(
+        &self,
+        replica: ReplicaIx,
+        write: &mut ReplicaOp,
+        context: &mut PolicyContext,
+    ) {
         // A replica that has received the write twice, once as a hint, counts once.
-        if write.responded.contains(by) {
+        if write.responded.contains(replica) {
             return;
         }
-        write.responded.insert(by);
+        write.responded.insert(replica);
 
         let Some(regions) = &self.pool.regions else {
             context.count_acknowledgment(write, self.w);
@@ -307,7 +314,7 @@ impl Quorum {
 
     /// Stores hints for the home replicas that have not acknowledged a write before the timeout. In
     /// a sloppy quorum their stand-ins hold the hints, otherwise the coordinator does.
-    fn store_hints(&self, write: &Exchange, context: &mut PolicyContext) {
+    fn store_hints(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         let Some(hints) = &self.hints else {
             return;
         };
@@ -336,12 +343,12 @@ impl Quorum {
         &self,
         holder: Participant,
         home: ReplicaIx,
-        write: &Exchange,
+        write: &ReplicaOp,
         context: &mut PolicyContext,
     ) {
         // The hint for a delete is dropped when the tombstone of that delete has expired.
-        if let Some(contacts) = &self.anti_entropy
-            && contacts.tombstone_has_expired(write, context.now)
+        if let Some(schedule) = &self.anti_entropy
+            && schedule.tombstone_has_expired(write, context.now)
         {
             return;
         }
@@ -365,7 +372,7 @@ impl Quorum {
         write: &mut IsolatedWrite,
         mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
-        write.begin();
+        write.start();
         for replica in placement.replicas() {
             write.store(replica, round_trip(replica));
         }
@@ -379,35 +386,35 @@ impl Quorum {
         &self,
         replica: ReplicaIx,
         message: Message,
-        exchange: &Exchange,
+        replica_op: &ReplicaOp,
         context: &mut PolicyContext,
     ) {
         if message == Message::Relay {
-            context.serve(replica, Message::Store, exchange);
+            context.serve(replica, Message::Store, replica_op);
             if let Some(regions) = &self.pool.regions {
                 regions.forward_write(replica, context);
             }
         } else {
-            context.serve(replica, message, exchange);
+            context.serve(replica, message, replica_op);
         }
     }
 
     fn receive_at_coordinator(
         &self,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         match message {
-            Message::Stored { by } => self.receive_write_ack(by, exchange, context),
-            Message::Timer(Timer::AckTimeout) => self.store_hints(exchange, context),
+            Message::Stored { by } => self.receive_write_ack(by, replica_op, context),
+            Message::Timer(Timer::AckTimeout) => self.store_hints(replica_op, context),
             _ => {}
         }
     }
 }
 
 impl Protocol for Quorum {
-    fn traits(&self) -> Traits {
+    fn capabilities(&self) -> Capabilities {
         let ReplicaPool {
             n,
             sloppy,
@@ -420,13 +427,13 @@ impl Protocol for Quorum {
         // To merge a write, its coordinator must be a replica that stores the key.
         let merges = self.coordinator == ResolvedCoordinator::Nearest && writes_to_all && !has_ring;
 
-        Traits {
+        Capabilities {
             copies: if has_ring {
-                Copies::Ring(n)
+                ReplicationScope::Ring(n)
             } else if sloppy {
-                Copies::Sloppy(n)
+                ReplicationScope::Sloppy(n)
             } else {
-                Copies::Everywhere
+                ReplicationScope::Everywhere
             },
             writer: Writer::Coordinator { merges },
             propagation: Propagation::Direct {
@@ -445,22 +452,24 @@ impl Protocol for Quorum {
     #[inline]
     fn destinations(
         &self,
-        _: ExchangeKind,
+        _: ReplicaOpKind,
         _: KeyId,
         from: LocationIx,
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone {
-        let (fixed, near) = match self.coordinator {
+        let (fixed, nearest_replicas) = match self.coordinator {
             ResolvedCoordinator::Nearest => (None, placement.equally_near(from)),
             ResolvedCoordinator::Local => (Some(from), &[][..]),
             ResolvedCoordinator::At(fixed) => (Some(fixed), &[][..]),
         };
 
-        let locations = near.iter().map(|&replica| placement.at[replica]);
+        let locations = nearest_replicas
+            .iter()
+            .map(|&replica| placement.at[replica]);
         locations.chain(fixed).map(Destination::coordinator)
     }
 
-    fn begin(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn begin(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         self.write(write, context);
     }
 
@@ -468,7 +477,7 @@ impl Protocol for Quorum {
         &self,
         at: Participant,
         message: Message,
-        exchange: &mut Exchange,
+        replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
         match message {
@@ -476,16 +485,18 @@ impl Protocol for Quorum {
             | Message::Spread
             | Message::Revive(_)
             | Message::Pull { .. } => {
-                if let Some(epidemic) = self.epidemic(exchange.key, context.placement) {
-                    epidemic.receive(at, message, exchange, context);
+                if let Some(epidemic) = self.epidemic(replica_op.key, context.placement) {
+                    epidemic.receive(at, message, replica_op, context);
                 }
             }
-            Message::Timer(Timer::HandOff(home)) => self.hand_off(at, home, exchange, context),
+            Message::Timer(Timer::HandOff(home)) => self.hand_off(at, home, replica_op, context),
             _ => match at {
                 Participant::Replica(replica) => {
-                    self.receive_at_replica(replica, message, exchange, context);
+                    self.receive_at_replica(replica, message, replica_op, context);
                 }
-                Participant::Coordinator => self.receive_at_coordinator(message, exchange, context),
+                Participant::Coordinator => {
+                    self.receive_at_coordinator(message, replica_op, context)
+                }
             },
         }
     }

@@ -5,12 +5,12 @@ use rand::RngExt;
 
 use edgelag_base::ReplicaIx;
 
-use super::spec::{QuorumSpec, Scope, majority};
+use super::spec::{QuorumScope, QuorumSpec, majority};
 use crate::replication::config::{ConfigError, FindLocation, replicas_named};
 use crate::replication::context::PolicyContext;
 use crate::replication::effect::{Message, Participant};
-use crate::replication::exchange::Exchange;
 use crate::replication::placement::Placement;
+use crate::replication::replica_op::ReplicaOp;
 use crate::replication::replica_set::ReplicaSet;
 
 /// A partition of all replicas into regions, and which of them a write waits for.
@@ -19,7 +19,7 @@ pub(crate) struct Regions {
     /// The replicas of each region.
     members: Vec<ReplicaSet>,
     /// Whether a write needs a quorum in each region, or only in the coordinator's region.
-    waits_for_each: bool,
+    requires_all_regions: bool,
 }
 
 impl Regions {
@@ -30,23 +30,23 @@ impl Regions {
         find_location: FindLocation,
     ) -> Result<Regions, ConfigError> {
         let members = match &spec.regions {
-            Some(lists) => listed_regions(lists, placement, find_location)?,
+            Some(lists) => resolve_regions(lists, placement, find_location)?,
             None => one_region_per_location(placement),
         };
 
         let count = placement.count();
-        let inside: u16 = members.iter().map(|region| region.count()).sum();
-        if inside != count {
-            let outside = count - inside;
+        let assigned_count: u16 = members.iter().map(|region| region.count()).sum();
+        if assigned_count != count {
+            let unassigned = count - assigned_count;
             let problem = format!(
-                "{outside} of {count} replicas are in no region; add their locations to `regions`"
+                "{unassigned} of {count} replicas are in no region; add their locations to `regions`"
             );
             return Err(ConfigError::new("regions", problem));
         }
 
         let regions = Regions {
             members,
-            waits_for_each: spec.scope == Scope::Each,
+            requires_all_regions: spec.scope == QuorumScope::Each,
         };
         spec.check_sizes(
             regions.smallest_size(),
@@ -80,11 +80,11 @@ impl Regions {
 
     /// The replicas in a coordinator's region. A coordinator belongs to the region of its nearest
     /// replica.
-    pub(crate) fn local_region(&self, exchange: &Exchange, placement: &Placement) -> ReplicaSet {
-        self.region_of(placement.nearest_to(exchange.coordinator, exchange.rng_stream))
+    pub(crate) fn local_region(&self, replica_op: &ReplicaOp, placement: &Placement) -> ReplicaSet {
+        self.region_containing(placement.nearest_to(replica_op.coordinator, replica_op.rng_stream))
     }
 
-    pub(crate) fn region_of(&self, replica: ReplicaIx) -> ReplicaSet {
+    pub(crate) fn region_containing(&self, replica: ReplicaIx) -> ReplicaSet {
         let region = self.members.iter().find(|region| region.contains(replica));
         *region.expect("every replica is in a region")
     }
@@ -92,7 +92,7 @@ impl Regions {
     /// Sends a write to each replica in the coordinator's region, and to one relay in every other
     /// region, as in Cassandra (`StorageProxy.pickReplica`). The relay is a random replica that is
     /// not known to be down.
-    pub(super) fn send_write(&self, write: &Exchange, context: &mut PolicyContext) {
+    pub(super) fn send_write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         let placement = context.placement;
         let local_region = self.local_region(write, placement);
         let mut rng = write.rng_stream.named("relay").rng();
@@ -119,10 +119,10 @@ impl Regions {
 
     /// Forwards a write from a relay to the other replicas in its region.
     pub(super) fn forward_write(&self, relay: ReplicaIx, context: &mut PolicyContext) {
-        let mut others = self.region_of(relay);
-        others.remove(relay);
+        let mut peers = self.region_containing(relay);
+        peers.remove(relay);
 
-        for replica in others.iter() {
+        for replica in peers.iter() {
             context.send(
                 Participant::Replica(relay),
                 Participant::Replica(replica),
@@ -136,12 +136,12 @@ impl Regions {
         &self,
         replicas: ReplicaSet,
         w: u16,
-        write: &Exchange,
+        write: &ReplicaOp,
         placement: &Placement,
     ) -> bool {
         let has_quorum_in = |region: ReplicaSet| replicas.intersection(region).count() >= w;
 
-        if self.waits_for_each {
+        if self.requires_all_regions {
             self.members.iter().copied().all(has_quorum_in)
         } else {
             has_quorum_in(self.local_region(write, placement))
@@ -154,7 +154,7 @@ fn one_region_per_location(placement: &Placement) -> Vec<ReplicaSet> {
     let mut regions = Vec::new();
 
     for replica in placement.replicas() {
-        let location = placement.location_of(replica);
+        let location = placement.enclosing_location(replica);
         let region: ReplicaSet = placement.replicas_at(location).collect();
         if !regions.contains(&region) {
             regions.push(region);
@@ -165,7 +165,7 @@ fn one_region_per_location(placement: &Placement) -> Vec<ReplicaSet> {
 }
 
 /// The regions that the scenario lists by the names of their locations.
-fn listed_regions(
+fn resolve_regions(
     lists: &[Vec<String>],
     placement: &Placement,
     find_location: FindLocation,

@@ -8,7 +8,7 @@ use edgelag_base::ReplicaIx;
 use super::hints::HintsSpec;
 use crate::hedge_delay::HedgeAfter;
 use crate::replication::config::ConfigError;
-use crate::replication::contacts::ContactsSpec;
+use crate::replication::gossip_schedule::GossipScheduleSpec;
 use crate::replication::placement::Placement;
 use crate::replication::replica_set::ReplicaSet;
 
@@ -38,7 +38,7 @@ pub struct QuorumSpec {
     pub(crate) writes_to: WritesTo,
     /// Replicas whose responses count; default `all`.
     #[serde(default)]
-    pub scope: Scope,
+    pub scope: QuorumScope,
     /// Regions for `scope`, as lists of locations; by default each location is a region.
     pub(crate) regions: Option<Vec<Vec<String>>>,
     /// Read repair: how a read updates replicas that returned older versions; default `none`.
@@ -51,7 +51,7 @@ pub struct QuorumSpec {
     #[serde(default)]
     pub(crate) sloppy: bool,
     /// Anti-entropy: replicas periodically compare their data in pairs; default off.
-    pub(crate) anti_entropy: Option<ContactsSpec>,
+    pub(crate) anti_entropy: Option<GossipScheduleSpec>,
     /// Hedged reads: a read without enough responses after this time contacts one more replica, as
     /// with `speculative_retry` in Cassandra; default off.
     pub(crate) hedge: Option<HedgeAfter>,
@@ -103,7 +103,7 @@ pub(crate) enum WritesTo {
 /// Replicas whose responses count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Scope {
+pub enum QuorumScope {
     /// All replicas.
     #[default]
     All,
@@ -173,7 +173,7 @@ impl QuorumSpec {
 
         if n < replica_count && self.is_regional() {
             let nodes = placement
-                .replicas_at(placement.location_of(ReplicaIx(0)))
+                .replicas_at(placement.enclosing_location(ReplicaIx(0)))
                 .count();
             let problem = format!(
                 "`scope` needs a copy on each replica, so remove `n`; for {n} copies per data \
@@ -188,7 +188,7 @@ impl QuorumSpec {
 
     /// Whether responses count by region.
     pub(super) fn is_regional(&self) -> bool {
-        self.scope != Scope::All
+        self.scope != QuorumScope::All
     }
 
     /// Checks that R and W are from 1 to `max`. The message describes this limit as `max_name`.
@@ -264,7 +264,7 @@ impl QuorumSpec {
             return Err(ConfigError::new("hedge", problem));
         }
 
-        match hedge.problem() {
+        match hedge.validation_error() {
             Some(problem) => Err(ConfigError::new("hedge", problem)),
             None => Ok(()),
         }
@@ -272,10 +272,10 @@ impl QuorumSpec {
 
     /// Checks the settings of anti-entropy and of hinted handoff, with `n` copies of each key.
     pub(super) fn check_repair(&self, n: u16, replica_count: u16) -> Result<(), ConfigError> {
-        if let Some(contacts) = &self.anti_entropy {
+        if let Some(schedule) = &self.anti_entropy {
             // The stand-ins of a sloppy quorum take no part in anti-entropy.
             let participants = if self.sloppy { n } else { replica_count };
-            contacts
+            schedule
                 .check(participants)
                 .map_err(|error| ConfigError::new("anti_entropy", error.problem))?;
         }

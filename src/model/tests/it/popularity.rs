@@ -6,7 +6,7 @@ use edgelag_model::workload::PopularitySpec;
 /// χ² of ten million keys. The i-th of n keys has the probability i^-s / (1 + 2^-s + … + n^-s).
 /// Neighbors are pooled until at least 1,000 are expected.
 #[test]
-fn keys_follow_the_law_of_zipf() {
+fn keys_follow_zipf_distribution() {
     const DRAWS: u32 = 10_000_000;
     let mut rng = RngStream::for_trial(5, 0).rng();
     for (count, exponent) in [(10u32, 1.0), (1_000, 0.8), (1_000_000, 0.99)] {
@@ -19,25 +19,25 @@ fn keys_follow_the_law_of_zipf() {
         let weight = |rank: u32| f64::from(rank).powf(-exponent);
         let total: f64 = (1..=count).map(weight).sum();
         let mut chi_square = 0.0;
-        let mut pools: f64 = 0.0;
-        let mut drawn_in_pool = 0.0;
-        let mut expected_in_pool = 0.0;
-        for (rank, drawn) in (1..).zip(counts) {
-            drawn_in_pool += f64::from(drawn);
-            expected_in_pool += f64::from(DRAWS) * weight(rank) / total;
-            if expected_in_pool >= 1_000.0 {
-                chi_square += (drawn_in_pool - expected_in_pool).powi(2) / expected_in_pool;
-                pools += 1.0;
-                drawn_in_pool = 0.0;
-                expected_in_pool = 0.0;
+        let mut bins: f64 = 0.0;
+        let mut observed_in_bin = 0.0;
+        let mut expected_in_bin = 0.0;
+        for (rank, observed) in (1..).zip(counts) {
+            observed_in_bin += f64::from(observed);
+            expected_in_bin += f64::from(DRAWS) * weight(rank) / total;
+            if expected_in_bin >= 1_000.0 {
+                chi_square += (observed_in_bin - expected_in_bin).powi(2) / expected_in_bin;
+                bins += 1.0;
+                observed_in_bin = 0.0;
+                expected_in_bin = 0.0;
             }
         }
 
-        let freedom = pools - 1.0;
-        let off = (chi_square - freedom) / (2.0 * freedom).sqrt();
+        let degrees_of_freedom = bins - 1.0;
+        let z_score = (chi_square - degrees_of_freedom) / (2.0 * degrees_of_freedom).sqrt();
         assert!(
-            off.abs() < 5.0,
-            "{count} keys, s = {exponent}: {chi_square} for {freedom}"
+            z_score.abs() < 5.0,
+            "{count} keys, s = {exponent}: {chi_square} for {degrees_of_freedom}"
         );
     }
 }

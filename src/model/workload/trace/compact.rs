@@ -36,7 +36,7 @@ struct CompactRow {
     /// [`NO_LOCATION`] if the trace does not contain it; an `Option` would not fit.
     location: LocationIx,
     kind: OpKind,
-    given_ttls: GivenTtls,
+    ttl_flags: TtlFlags,
 }
 
 const _: () = assert!(size_of::<CompactRow>() == 16);
@@ -47,7 +47,7 @@ const NO_LOCATION: LocationIx = LocationIx(u16::MAX);
 /// Which of [`ReplayedRow::ttl`] (for caches) and [`ReplayedRow::expires`] (for the value) a row
 /// has, in one byte.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum GivenTtls {
+enum TtlFlags {
     None,
     Cache,
     Value,
@@ -56,11 +56,11 @@ enum GivenTtls {
 
 impl CompactRow {
     fn new(row: &ReplayedRow) -> CompactRow {
-        let given_ttls = match (row.ttl, row.expires) {
-            (None, None) => GivenTtls::None,
-            (Some(_), None) => GivenTtls::Cache,
-            (None, Some(_)) => GivenTtls::Value,
-            (Some(_), Some(_)) => GivenTtls::Both,
+        let ttl_flags = match (row.ttl, row.expires) {
+            (None, None) => TtlFlags::None,
+            (Some(_), None) => TtlFlags::Cache,
+            (None, Some(_)) => TtlFlags::Value,
+            (Some(_), Some(_)) => TtlFlags::Both,
         };
 
         CompactRow {
@@ -68,7 +68,7 @@ impl CompactRow {
             key: row.key,
             location: row.location.unwrap_or(NO_LOCATION),
             kind: row.kind,
-            given_ttls,
+            ttl_flags,
         }
     }
 
@@ -94,7 +94,7 @@ impl CompactRow {
 pub struct CompactRows {
     rows: Vec<CompactRow>,
     /// All TTLs, in the order of the rows. A row contributes up to two: first its `ttl`, then its
-    /// `expires`. [`CompactRow::given_ttls`] says which of them it has.
+    /// `expires`. [`CompactRow::ttl_flags`] says which of them it has.
     ttls: Vec<Duration>,
     sha256: [u8; 32],
     has_reads_before_writes: bool,
@@ -162,11 +162,11 @@ impl CompactRows {
         }
 
         let period = period.as_nanos().max(1);
-        let are_rounded = self
+        let all_rounded = self
             .rows
             .iter()
             .all(|row| row.at.as_nanos().is_multiple_of(period));
-        if !are_rounded {
+        if !all_rounded {
             return false;
         }
 
@@ -236,10 +236,10 @@ impl Iterator for CompactReader {
         self.next_row += 1;
 
         let mut row = compact.without_ttls();
-        if matches!(compact.given_ttls, GivenTtls::Cache | GivenTtls::Both) {
+        if matches!(compact.ttl_flags, TtlFlags::Cache | TtlFlags::Both) {
             row.ttl = Some(self.take_ttl());
         }
-        if matches!(compact.given_ttls, GivenTtls::Value | GivenTtls::Both) {
+        if matches!(compact.ttl_flags, TtlFlags::Value | TtlFlags::Both) {
             row.expires = Some(self.take_ttl());
         }
         Some(row)
@@ -279,7 +279,7 @@ mod tests {
     /// By hand: the third of four rows in a second begins after half a second. A period of ten
     /// seconds ends at the next row.
     #[test]
-    fn rows_of_one_instant_are_spread_in_their_order() {
+    fn spreads_tied_rows_in_order() {
         assert_eq!(
             spread(&[0, 1_000, 1_000, 1_000, 1_000, 3_000, 3_000], 1_000, 3_500),
             [0, 1_000, 1_250, 1_500, 1_750, 3_000, 3_250].map(at)

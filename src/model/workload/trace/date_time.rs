@@ -35,13 +35,13 @@ fn truncate_to_nanoseconds(text: &[u8]) -> Cow<'_, [u8]> {
     let Some(point) = text.iter().position(|&byte| byte == b'.') else {
         return Cow::Borrowed(text);
     };
-    let (until_point, rest) = text.split_at(point + 1);
+    let (prefix, rest) = text.split_at(point + 1);
     let decimals = rest.iter().take_while(|byte| byte.is_ascii_digit()).count();
     if decimals <= MAX_DECIMALS {
         return Cow::Borrowed(text);
     }
 
-    Cow::Owned([until_point, &rest[..MAX_DECIMALS], &rest[decimals..]].concat())
+    Cow::Owned([prefix, &rest[..MAX_DECIMALS], &rest[decimals..]].concat())
 }
 
 #[cfg(test)]
@@ -51,7 +51,7 @@ mod tests {
     /// Expected seconds from `date --date=… +%s` of GNU coreutils. The leap second counts as the
     /// first second of 2017, as in POSIX.
     #[test]
-    fn dates_are_read() {
+    fn parses_valid_timestamps() {
         for (text, nanos) in [
             ("1970-01-01T00:00:00Z", 0),
             ("2024-05-01T00:00:00Z", 1_714_521_600_000_000_000),
@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn other_text_is_not_a_date() {
+    fn rejects_invalid_timestamps() {
         for text in [
             "",
             "2024-05-01",

@@ -1,6 +1,6 @@
 //! Interprets the first line of a trace: finds the columns or explains why the file is not a trace.
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 use edgelag_base::csv_line::FieldSplitter;
 
 use super::reader::{TraceReader, operation_kind};
@@ -33,7 +33,7 @@ const COMMON_NAMES: [&str; 16] = [
 const MAX_NAME_BYTES: usize = 40;
 
 /// Maximum number of column names in a message.
-const LISTED_COLUMNS: usize = 20;
+const MAX_LISTED_COLUMNS: usize = 20;
 
 /// Where the columns of a trace are: indices of fields, from 0.
 #[derive(Clone, Debug)]
@@ -46,7 +46,7 @@ pub(super) struct ColumnLayout {
     pub(super) ttl: Option<usize>,
     pub(super) expires: Option<usize>,
     /// The number of fields that each row must have.
-    pub(super) count: usize,
+    pub(super) field_count: usize,
     /// The names of unused columns; empty if the file has no recognizable header.
     pub(super) unused_columns: Vec<String>,
 }
@@ -56,38 +56,38 @@ impl ColumnLayout {
     ///
     /// # Errors
     /// The file is not CSV, or a column is missing or ambiguous.
-    pub(super) fn new(line: &[u8], reader: &TraceReader) -> Result<ColumnLayout, Problem> {
+    pub(super) fn new(line: &[u8], reader: &TraceReader) -> Result<ColumnLayout, InputError> {
         check_file_type(line)?;
         let first_line = FirstLine {
             text: line,
             fields: split_fields(line)?,
             is_header: reader.spec.header,
         };
-        let selected = &reader.spec.columns;
+        let columns = &reader.spec.columns;
 
-        let time = first_line.require(selected.time.as_ref(), "time")?;
-        let key = first_line.require(selected.key.as_ref(), "key")?;
+        let time = first_line.require(columns.time.as_ref(), "time")?;
+        let key = first_line.require(columns.key.as_ref(), "key")?;
         if first_line.is_header
             && reader
                 .parse_time(first_line.fields[time].as_bytes())
                 .is_some()
         {
-            return Err(first_line.missing_header_problem());
+            return Err(first_line.missing_header_error());
         }
 
-        let location = first_line.find(selected.location.as_ref(), "location")?;
-        let mut operation = first_line.find(selected.operation.as_ref(), "operation")?;
-        if selected.operation.is_none() {
+        let location = first_line.find(columns.location.as_ref(), "location")?;
+        let mut operation = first_line.find(columns.operation.as_ref(), "operation")?;
+        if columns.operation.is_none() {
             operation = operation.or(first_line.find(None, "op")?);
         }
-        let size = first_line.find(selected.size.as_ref(), "size")?;
+        let size = first_line.find(columns.size.as_ref(), "size")?;
         // A TTL is only useful for a namespace with caches.
         let ttl = if reader.has_cache {
-            first_line.find(selected.ttl.as_ref(), "ttl")?
+            first_line.find(columns.ttl.as_ref(), "ttl")?
         } else {
             None
         };
-        let expires = first_line.find(selected.expires.as_ref(), "expires")?;
+        let expires = first_line.find(columns.expires.as_ref(), "expires")?;
 
         let mut layout = ColumnLayout {
             time,
@@ -97,7 +97,7 @@ impl ColumnLayout {
             size,
             ttl,
             expires,
-            count: first_line.fields.len(),
+            field_count: first_line.fields.len(),
             unused_columns: Vec::new(),
         };
         if first_line.is_header && first_line.is_safe_to_quote() {
@@ -132,9 +132,9 @@ struct FirstLine<'a> {
 
 impl FirstLine<'_> {
     /// As [`FirstLine::find`], for a column that every trace needs.
-    fn require(&self, selected: Option<&ColumnRef>, setting: &str) -> Result<usize, Problem> {
-        self.find(selected, setting)?
-            .ok_or_else(|| self.missing_column_problem(setting, setting))
+    fn require(&self, selector: Option<&ColumnRef>, setting: &str) -> Result<usize, InputError> {
+        self.find(selector, setting)?
+            .ok_or_else(|| self.missing_column_error(setting, setting))
     }
 
     /// Finds the index of a column. `setting` is its name in the scenario, such as `time` for
@@ -142,50 +142,54 @@ impl FirstLine<'_> {
     ///
     /// A column that the scenario selects must exist. Without a selection, this looks for a column
     /// named `setting`, and returns `None` if there is no such column.
-    fn find(&self, selected: Option<&ColumnRef>, setting: &str) -> Result<Option<usize>, Problem> {
-        match selected {
+    fn find(
+        &self,
+        selector: Option<&ColumnRef>,
+        setting: &str,
+    ) -> Result<Option<usize>, InputError> {
+        match selector {
             Some(&ColumnRef::Number(number)) => self.find_by_number(number).map(Some),
             Some(ColumnRef::Name(name)) => match self.find_by_name(name, setting)? {
                 Some(index) => Ok(Some(index)),
-                None => Err(self.missing_column_problem(name, setting)),
+                None => Err(self.missing_column_error(name, setting)),
             },
             None if self.is_header => self.find_by_name(setting, setting),
             None => Ok(None),
         }
     }
 
-    fn find_by_number(&self, number: usize) -> Result<usize, Problem> {
+    fn find_by_number(&self, number: usize) -> Result<usize, InputError> {
         let count = self.fields.len();
         if number > count {
-            return Err(Problem::new(format!(
+            return Err(InputError::new(format!(
                 "it has no column {number}; its first line has {count} fields"
             )));
         }
         Ok(number - 1)
     }
 
-    fn find_by_name(&self, name: &str, setting: &str) -> Result<Option<usize>, Problem> {
+    fn find_by_name(&self, name: &str, setting: &str) -> Result<Option<usize>, InputError> {
         if !self.is_header {
-            let problem = Problem::new(format!(
+            let error = InputError::new(format!(
                 "it has no header, so column `{name}` cannot be found by name"
             ));
-            return Err(problem.help(format!("use the column number: columns.{setting} = 1")));
+            return Err(error.help(format!("use the column number: columns.{setting} = 1")));
         }
 
-        let mut matching = (0..self.fields.len()).filter(|&index| self.fields[index] == name);
-        let Some(first) = matching.next() else {
+        let mut matches = (0..self.fields.len()).filter(|&index| self.fields[index] == name);
+        let Some(first) = matches.next() else {
             return Ok(None);
         };
-        let Some(second) = matching.next() else {
+        let Some(second) = matches.next() else {
             return Ok(Some(first));
         };
 
         // If the repeated name is a number, the line is a row of data and not a header.
         if is_number(name) {
-            return Err(self.missing_header_problem());
+            return Err(self.missing_header_error());
         }
-        let problem = Problem::new(format!("it has two columns named `{name}`"));
-        Err(problem.help(format!(
+        let error = InputError::new(format!("it has two columns named `{name}`"));
+        Err(error.help(format!(
             "use the column number: columns.{setting} = {} or {}",
             first + 1,
             second + 1
@@ -193,37 +197,37 @@ impl FirstLine<'_> {
     }
 
     /// The problem that the column `name` is missing, with help for the most probable reason.
-    fn missing_column_problem(&self, name: &str, setting: &str) -> Problem {
+    fn missing_column_error(&self, name: &str, setting: &str) -> InputError {
         if !self.is_header {
-            return Problem::new("it has no header")
+            return InputError::new("it has no header")
                 .help(format!("use the column number: columns.{setting} = 1"));
         }
 
-        let problem = Problem::new(format!("it has no column `{name}`"));
-        if let Some(separators) = self.wrong_separators() {
-            return problem.help(format!(
+        let error = InputError::new(format!("it has no column `{name}`"));
+        if let Some(separators) = self.unsupported_delimiter() {
+            return error.help(format!(
                 "separate columns with commas; the first line contains {separators}"
             ));
         }
         if self.fields.iter().any(|field| is_number(field)) {
-            return self.missing_header_problem();
+            return self.missing_header_error();
         }
         if !self.is_safe_to_quote() {
-            return problem.help(
+            return error.help(
                 "the first line of a trace must contain the column names, \
                  such as time,key,location",
             );
         }
 
-        let listed = &self.fields[..self.fields.len().min(LISTED_COLUMNS)];
-        problem.help(format!(
+        let names = &self.fields[..self.fields.len().min(MAX_LISTED_COLUMNS)];
+        error.help(format!(
             "its columns are `{}`; select one: columns.{setting} = \"…\"",
-            listed.join("`, `")
+            names.join("`, `")
         ))
     }
 
     /// What seems to separate the columns, if commas do not.
-    fn wrong_separators(&self) -> Option<&'static str> {
+    fn unsupported_delimiter(&self) -> Option<&'static str> {
         if self.fields.len() != 1 {
             None
         } else if self.text.contains(&b';') {
@@ -236,7 +240,7 @@ impl FirstLine<'_> {
     }
 
     /// The problem that the line contains data instead of names.
-    fn missing_header_problem(&self) -> Problem {
+    fn missing_header_error(&self) -> InputError {
         // Columns of Twitter's cache traces: time, key, key size, value size, client, operation,
         // TTL.
         let is_twitter =
@@ -247,7 +251,7 @@ impl FirstLine<'_> {
             "time = 1, key = 2"
         };
 
-        Problem::new("it has no header; its first line is a row").help(format!(
+        InputError::new("it has no header; its first line is a row").help(format!(
             "set header = false and select columns by number: columns = {{ {columns} }}"
         ))
     }
@@ -261,11 +265,11 @@ impl FirstLine<'_> {
 }
 
 /// The fields of the first line, as trimmed text.
-fn split_fields(line: &[u8]) -> Result<Vec<String>, Problem> {
+fn split_fields(line: &[u8]) -> Result<Vec<String>, InputError> {
     let mut splitter = FieldSplitter::new(b',');
     let record = splitter
         .split(line)
-        .map_err(|problem| Problem::new(format!("in its first line, {}", problem.message)))?;
+        .map_err(|error| InputError::new(format!("in its first line, {}", error.message)))?;
 
     let fields = record
         .iter()
@@ -291,28 +295,28 @@ fn is_common_name(field: &str) -> bool {
 }
 
 /// Rejects common file types that are not traces, by their first line.
-fn check_file_type(line: &[u8]) -> Result<(), Problem> {
+fn check_file_type(line: &[u8]) -> Result<(), InputError> {
     if COMPRESSED_MAGIC.iter().any(|magic| line.starts_with(magic)) {
-        let problem = Problem::new("it is compressed");
-        return Err(problem.help("decompress it, or compress it with gzip"));
+        let error = InputError::new("it is compressed");
+        return Err(error.help("decompress it, or compress it with gzip"));
     }
 
     let is_binary = line
         .iter()
         .any(|&byte| byte.is_ascii_control() && byte != b'\t');
     if is_binary {
-        return Err(Problem::new("it is not CSV; its first line is not text"));
+        return Err(InputError::new("it is not CSV; its first line is not text"));
     }
 
     let text = String::from_utf8_lossy(line);
     if text.starts_with('{') || text.starts_with("[{") {
-        let problem = Problem::new("it is JSON or NDJSON, not CSV");
-        return Err(problem.help("convert it to CSV, for example: jq -r '[.time, .key] | @csv'"));
+        let error = InputError::new("it is JSON or NDJSON, not CSV");
+        return Err(error.help("convert it to CSV, for example: jq -r '[.time, .key] | @csv'"));
     }
     if text.contains("current ops/sec") || text.contains("[OVERALL]") {
         let message = "it is a YCSB report, not CSV; it contains no individual operations";
         let help = "to simulate the same workload, replace `trace` with mix.ycsb = \"A\"";
-        return Err(Problem::new(message).help(help));
+        return Err(InputError::new(message).help(help));
     }
     Ok(())
 }

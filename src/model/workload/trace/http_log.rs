@@ -11,7 +11,7 @@ use std::io;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 use edgelag_base::limits::TRACE_SORTING_BYTES;
 
 use super::date_time::parse_date_time;
@@ -67,17 +67,18 @@ impl HttpLog {
     ///
     /// # Errors
     /// It is a log of CloudFront without the necessary fields.
-    pub(super) fn open(lines: &mut LineReader) -> Result<Option<HttpLog>, Problem> {
+    pub(super) fn open(lines: &mut LineReader) -> Result<Option<HttpLog>, InputError> {
         if lines.line().starts_with(VERSION_DIRECTIVE) {
-            let unreadable = |error: io::Error| Problem::new(error.to_string());
-            if !lines.advance().map_err(unreadable)? || !lines.line().starts_with(FIELDS_DIRECTIVE)
+            let to_input_error = |error: io::Error| InputError::new(error.to_string());
+            if !lines.advance().map_err(to_input_error)?
+                || !lines.line().starts_with(FIELDS_DIRECTIVE)
             {
-                return Err(Problem::new("it has no `#Fields` line after `#Version`"));
+                return Err(InputError::new("it has no `#Fields` line after `#Version`"));
             }
         }
 
         if let Some(names) = lines.line().strip_prefix(FIELDS_DIRECTIVE) {
-            let columns = CloudFrontColumns::named(names)?;
+            let columns = CloudFrontColumns::from_names(names)?;
             let has_locations = columns.location.is_some();
             let format = LogFormat::CloudFront(columns);
             return Ok(Some(HttpLog::new(format, has_locations)));
@@ -123,7 +124,7 @@ impl HttpLog {
                     self.window.push(Reverse(LoggedRequest { line, ..request }));
                 }
                 Ok(None) => {}
-                Err(problem) => return Ok(Some(Err(BadRow::new(line, problem)))),
+                Err(error) => return Ok(Some(Err(BadRow::new(line, error)))),
             }
         }
 
@@ -137,18 +138,18 @@ impl HttpLog {
 
 impl LogFormat {
     /// The request on a line; `None` for a line of a header.
-    fn parse(&mut self, line: &[u8]) -> Result<Option<LoggedRequest>, Problem> {
+    fn parse(&mut self, line: &[u8]) -> Result<Option<LoggedRequest>, InputError> {
         let columns = match self {
             LogFormat::CloudFront(columns) => columns,
             LogFormat::Cloudflare => return CloudflareLine::parse(line)?.into_request().map(Some),
             LogFormat::Access => {
                 let request = parse_access_line(line).map(Some);
-                return request.ok_or_else(|| Problem::new("it is not an access log line"));
+                return request.ok_or_else(|| InputError::new("it is not an access log line"));
             }
         };
 
         if let Some(names) = line.strip_prefix(FIELDS_DIRECTIVE) {
-            *columns = CloudFrontColumns::named(names)?;
+            *columns = CloudFrontColumns::from_names(names)?;
             return Ok(None);
         }
         if line.starts_with(VERSION_DIRECTIVE) {
@@ -176,17 +177,18 @@ struct CloudFrontColumns {
     path: usize,
     location: Option<usize>,
     method: Option<usize>,
-    count: usize,
+    field_count: usize,
 }
 
 impl CloudFrontColumns {
     /// Finds the columns in what follows `#Fields:`.
-    fn named(names: &[u8]) -> Result<CloudFrontColumns, Problem> {
+    fn from_names(names: &[u8]) -> Result<CloudFrontColumns, InputError> {
         let names = String::from_utf8_lossy(names);
         let names: Vec<&str> = names.split_ascii_whitespace().collect();
-        let find = |wanted: &str| names.iter().position(|&name| name == wanted);
-        let require = |wanted: &str| {
-            find(wanted).ok_or_else(|| Problem::new(format!("its `#Fields` line lacks `{wanted}`")))
+        let find = |column: &str| names.iter().position(|&name| name == column);
+        let require = |column: &str| {
+            find(column)
+                .ok_or_else(|| InputError::new(format!("its `#Fields` line lacks `{column}`")))
         };
 
         Ok(CloudFrontColumns {
@@ -195,23 +197,23 @@ impl CloudFrontColumns {
             path: require("cs-uri-stem")?,
             location: find("x-edge-location"),
             method: find("cs-method"),
-            count: names.len(),
+            field_count: names.len(),
         })
     }
 
-    fn parse(&self, line: &[u8]) -> Result<LoggedRequest, Problem> {
+    fn parse(&self, line: &[u8]) -> Result<LoggedRequest, InputError> {
         let fields: Vec<&[u8]> = line.split(|&byte| byte == b'\t').collect();
-        if fields.len() != self.count {
-            return Err(Problem::new(format!(
+        if fields.len() != self.field_count {
+            return Err(InputError::new(format!(
                 "it does not have the {} tab-separated fields listed in `#Fields`",
-                self.count
+                self.field_count
             )));
         }
 
         let date_time = [fields[self.date], fields[self.time]].join(&b' ');
         let Some(time) = parse_date_time(&date_time) else {
             let field = quote_field(&date_time);
-            return Err(Problem::new(format!("{field} is not a date and time")));
+            return Err(InputError::new(format!("{field} is not a date and time")));
         };
 
         // By default, CloudFront does not cache by the query.
@@ -227,25 +229,25 @@ impl CloudFrontColumns {
 }
 
 impl CloudflareLine<IgnoredAny> {
-    fn parse(line: &[u8]) -> Result<Self, Problem> {
+    fn parse(line: &[u8]) -> Result<Self, InputError> {
         // serde would also fill the fields from an array.
         if line.starts_with(b"{")
-            && let Ok(parsed) = serde_json::from_slice(line)
+            && let Ok(entry) = serde_json::from_slice(line)
         {
-            return Ok(parsed);
+            return Ok(entry);
         }
-        Err(Problem::new(
+        Err(InputError::new(
             "it is not a Cloudflare log entry: expected a JSON object with `EdgeStartTimestamp`",
         ))
     }
 
-    fn into_request(self) -> Result<LoggedRequest, Problem> {
+    fn into_request(self) -> Result<LoggedRequest, InputError> {
         let Some(time) = parse_timestamp(&self.edge_start_timestamp) else {
             let field = quote_field(self.edge_start_timestamp.to_string().as_bytes());
-            return Err(Problem::new(format!("{field} is not a time")));
+            return Err(InputError::new(format!("{field} is not a time")));
         };
         let Some(key) = self.cache_key() else {
-            return Err(Problem::new(
+            return Err(InputError::new(
                 "it has neither `ClientRequestURI` nor `ClientRequestPath`",
             ));
         };

@@ -81,7 +81,7 @@ impl TraceKeys {
     }
 
     /// The name of a key, if a trace contains it. Bytes that are not UTF-8 are replaced.
-    pub fn name_of(&self, key: KeyId) -> Option<Cow<'_, str>> {
+    pub fn name_lossy(&self, key: KeyId) -> Option<Cow<'_, str>> {
         if key.index() >= self.count() {
             return None;
         }
@@ -98,7 +98,7 @@ impl TraceKeys {
 
     /// The key with this name and hash. A new name receives the next number.
     #[inline]
-    fn find_or_insert(&mut self, name: &[u8], hash: u32) -> KeyId {
+    fn intern(&mut self, name: &[u8], hash: u32) -> KeyId {
         // The load factor is at most 3/4.
         if self.count() * 4 >= self.slots.len() * 3 {
             self.grow();
@@ -149,28 +149,28 @@ impl TraceKeys {
     /// previous load. The loads of different rows are independent, so each step has its own pass.
     fn prefetch(&self, rows: &[PendingRow]) {
         for row in rows {
-            black_box(self.first_candidate(row.hash));
+            black_box(self.home_slot(row.name_hash));
         }
         for row in rows {
-            black_box(self.end_of_first_candidate(row.hash));
+            black_box(self.home_slot_name_end(row.name_hash));
         }
         for row in rows {
-            let end = self.end_of_first_candidate(row.hash);
+            let end = self.home_slot_name_end(row.name_hash);
             let last_byte = self.names.get(end.wrapping_sub(1));
             black_box(last_byte.copied());
         }
     }
 
     /// The slot at which the search for a hash begins.
-    fn first_candidate(&self, hash: u32) -> KeySlot {
+    fn home_slot(&self, hash: u32) -> KeySlot {
         let mask = self.slots.len().saturating_sub(1);
         let slot = self.slots.get(hash as usize & mask);
         slot.copied().unwrap_or(KeySlot::EMPTY)
     }
 
     /// Where the name in that slot ends; 0 if the slot is empty.
-    fn end_of_first_candidate(&self, hash: u32) -> usize {
-        let key = self.first_candidate(hash).key;
+    fn home_slot_name_end(&self, hash: u32) -> usize {
+        let key = self.home_slot(hash).key;
         self.name_ends.get(key.index()).copied().unwrap_or(0)
     }
 }
@@ -198,7 +198,7 @@ struct PendingRow {
     /// Where the name of its key ends in [`RowBlock::names`].
     name_end: usize,
     /// The hash of that name.
-    hash: u32,
+    name_hash: u32,
 }
 
 impl RowBlock {
@@ -209,7 +209,7 @@ impl RowBlock {
         self.rows.push(PendingRow {
             row: TraceRow { key: &[], ..*row },
             name_end: self.names.len(),
-            hash: hash_name(row.key),
+            name_hash: hash_name(row.key),
         });
         self.rows.len() >= BLOCK_ROWS
     }
@@ -228,7 +228,7 @@ impl RowBlock {
             let name = &self.names[name_start..pending.name_end];
             name_start = pending.name_end;
 
-            let key = keys.find_or_insert(name, pending.hash);
+            let key = keys.intern(name, pending.name_hash);
             if let Some(size) = pending.row.size {
                 // The first size of a key counts.
                 keys.sizes[key].get_or_insert(size);

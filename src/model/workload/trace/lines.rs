@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 use edgelag_base::limits::TRACE_LINE_BYTES;
 
 use super::text::TraceText;
@@ -22,10 +22,10 @@ pub struct BadRow {
 }
 
 impl BadRow {
-    pub(super) fn new(line: u64, problem: Problem) -> BadRow {
+    pub(super) fn new(line: u64, error: InputError) -> BadRow {
         BadRow {
             line,
-            problem: problem.message,
+            problem: error.message,
         }
     }
 }
@@ -120,13 +120,13 @@ mod tests {
     }
 
     #[test]
-    fn byte_order_marks_are_removed() {
+    fn strips_byte_order_marks() {
         let lines = numbered_lines("\u{feff}a\n\u{feff}b\n".to_owned()).unwrap();
         assert_eq!(lines, ["1:a", "2:b"]);
     }
 
     #[test]
-    fn the_limit_of_a_line_excludes_its_line_break() {
+    fn line_limit_excludes_newline() {
         let longest = "x".repeat(TRACE_LINE_BYTES);
         for end in ["", "\n"] {
             let lines = numbered_lines(format!("a\n{longest}{end}")).unwrap();

@@ -53,8 +53,8 @@ impl<Number> CloudflareLine<Number> {
     /// `None` without a path.
     pub fn cache_key(&self) -> Option<String> {
         let host = self.client_request_host.as_deref().unwrap_or_default();
-        let with_query = self.client_request_uri.as_deref();
-        let uri = with_query.or(self.client_request_path.as_deref())?;
+        let path_and_query = self.client_request_uri.as_deref();
+        let uri = path_and_query.or(self.client_request_path.as_deref())?;
         Some(format!("{host}{uri}"))
     }
 }

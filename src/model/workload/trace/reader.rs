@@ -5,7 +5,7 @@ use std::ops::Range;
 use jiff::Timestamp;
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Duration, LocationIx, Problem, Time};
+use edgelag_base::{Duration, InputError, LocationIx, Time};
 
 use super::date_time::parse_date_time;
 use super::spec::TraceSpec;
@@ -22,9 +22,9 @@ const PLAUSIBLE_DATES: Range<u64> = YEAR_2000..YEAR_2200;
 const OR_DATE: &str = "or a date such as 2026-01-31T12:00:00Z";
 
 /// Maximum number of locations in a message.
-const LISTED_LOCATIONS: usize = 8;
+const MAX_LISTED_LOCATIONS: usize = 8;
 /// Maximum number of characters of a field in a message.
-const QUOTED_CHARACTERS: usize = 40;
+const MAX_QUOTED_CHARS: usize = 40;
 
 /// The settings for reading one trace.
 ///
@@ -56,11 +56,12 @@ impl TraceReader {
         spec: &TraceSpec,
         has_cache: bool,
         locations: impl Iterator<Item = (&'a str, LocationIx)>,
-        aliases_of: fn(&str) -> Vec<&'static str>,
-    ) -> Result<TraceReader, Problem> {
+        aliases_for: fn(&str) -> Vec<&'static str>,
+    ) -> Result<TraceReader, InputError> {
         if spec.columns.ttl.is_some() && !has_cache {
-            let problem = Problem::new("`columns.ttl` needs an edge cache; the namespace has none");
-            return Err(problem.help(
+            let error =
+                InputError::new("`columns.ttl` needs an edge cache; the namespace has none");
+            return Err(error.help(
                 "add one: cache.edge.ttl = \"60s\" (for rows without a TTL), \
                  or remove `columns.ttl`",
             ));
@@ -71,12 +72,12 @@ impl TraceReader {
         let mut aliases = FxHashMap::default();
         for (name, location) in locations {
             by_name.insert(name.as_bytes().to_vec(), location);
-            for alias in aliases_of(name) {
-                let meaning = aliases
+            for alias in aliases_for(name) {
+                let target = aliases
                     .entry(alias.to_lowercase())
                     .or_insert(Some(location));
-                if *meaning != Some(location) {
-                    *meaning = None;
+                if *target != Some(location) {
+                    *target = None;
                 }
             }
         }
@@ -103,7 +104,7 @@ impl TraceReader {
     /// Parses a time as the file writes it, and converts it to a time of the trial. `start` is the
     /// time of the file at which trials begin. `None` if the text is not a time or lies before
     /// `start`.
-    pub(crate) fn time_in_trial(&self, text: &str, start: u64) -> Option<Time> {
+    pub(crate) fn parse_trial_time(&self, text: &str, start: u64) -> Option<Time> {
         let time = self.parse_time(text.trim().as_bytes())?;
         let since_start = time.checked_sub(start)?;
         Some(Time::ZERO + Duration::from_nanos(since_start))
@@ -137,7 +138,7 @@ impl TraceReader {
     /// milliseconds lies in 1970, but read as seconds it lies in 2023.
     ///
     /// `None` if `start` is already a plausible date, or if no coarser unit makes it one.
-    pub fn probable_unit(&self, start: u64) -> Option<&'static str> {
+    pub fn suggest_unit(&self, start: u64) -> Option<&'static str> {
         if PLAUSIBLE_DATES.contains(&start) {
             return None;
         }
@@ -162,42 +163,42 @@ impl TraceReader {
 
     /// Describes a field that is not a time. `description` is how the message refers to the field:
     /// its quoted text, or "this field" if the text may be confidential.
-    pub(super) fn invalid_time_problem(&self, field: &[u8], description: &str) -> Problem {
+    pub(super) fn invalid_time_error(&self, field: &[u8], description: &str) -> InputError {
         let unit = self.spec.unit;
         let message = format!("{description} is not a time in {}", unit.name());
 
         // A time since 1970 in a finer unit overflows when it is read in this unit. Find the unit
         // in which the number would be a date before 2200.
-        let fitting_unit = [TimeUnit::Millis, TimeUnit::Micros, TimeUnit::Nanos]
+        let likely_unit = [TimeUnit::Millis, TimeUnit::Micros, TimeUnit::Nanos]
             .into_iter()
             .find(|finer| finer.parse(field).is_some_and(|nanos| nanos < YEAR_2200));
-        match fitting_unit {
+        match likely_unit {
             Some(finer) if finer != unit => {
                 let name = finer.name();
-                Problem::new(format!(
+                InputError::new(format!(
                     "{message}; it may be in {name}; set unit = \"{name}\""
                 ))
             }
-            _ => Problem::new(format!("{message} {OR_DATE}")),
+            _ => InputError::new(format!("{message} {OR_DATE}")),
         }
     }
 
     /// The location of the clients that a field names.
-    pub(super) fn find_location(&self, name: &[u8]) -> Result<LocationIx, Problem> {
+    pub(super) fn find_location(&self, name: &[u8]) -> Result<LocationIx, InputError> {
         if let Some(&location) = self.locations.get(name) {
             return Ok(location);
         }
         if let Some(location) = self.find_alias(name) {
             return Ok(location);
         }
-        if let Some(airport) = airport_of(name) {
+        if let Some(airport) = airport_code(name) {
             return self.find_location(airport);
         }
 
         if name.is_empty() {
-            return Err(Problem::new("the location is missing"));
+            return Err(InputError::new("the location is missing"));
         }
-        Err(Problem::new(format!(
+        Err(InputError::new(format!(
             "{} is not a client location; {}",
             quote_field(name),
             self.suggest_location(name)
@@ -211,24 +212,24 @@ impl TraceReader {
 
     /// Suggests a location that differs from `name` only in case, or else lists the locations.
     fn suggest_location(&self, name: &[u8]) -> String {
-        let mut known: Vec<&[u8]> = self.locations.keys().map(Vec::as_slice).collect();
-        known.sort_unstable();
+        let mut candidates: Vec<&[u8]> = self.locations.keys().map(Vec::as_slice).collect();
+        candidates.sort_unstable();
 
         let lowercase = String::from_utf8_lossy(name).to_lowercase();
-        for candidate in &known {
+        for candidate in &candidates {
             if String::from_utf8_lossy(candidate).to_lowercase() == lowercase {
                 return format!("did you mean {}?", quote_field(candidate));
             }
         }
 
-        let listed: Vec<String> = known
+        let quoted_names: Vec<String> = candidates
             .iter()
-            .take(LISTED_LOCATIONS)
+            .take(MAX_LISTED_LOCATIONS)
             .map(|name| quote_field(name))
             .collect();
-        let mut text = format!("the client locations are {}", listed.join(", "));
-        if known.len() > listed.len() {
-            text += &format!(" and {} more", known.len() - listed.len());
+        let mut text = format!("the client locations are {}", quoted_names.join(", "));
+        if candidates.len() > quoted_names.len() {
+            text += &format!(" and {} more", candidates.len() - quoted_names.len());
         }
         text
     }
@@ -236,21 +237,21 @@ impl TraceReader {
 
 /// The airport code in the name of a point of presence, such as `LAX1` or `SEA19-C1`: three capital
 /// letters before a digit.
-fn airport_of(name: &[u8]) -> Option<&[u8]> {
+fn airport_code(name: &[u8]) -> Option<&[u8]> {
     let (code, rest) = name.split_at_checked(3)?;
     let is_airport = code.iter().all(u8::is_ascii_uppercase) && rest.first()?.is_ascii_digit();
     is_airport.then_some(code)
 }
 
 /// The time of the file that `start` sets, if any.
-fn parse_start(spec: &TraceSpec) -> Result<Option<u64>, Problem> {
+fn parse_start(spec: &TraceSpec) -> Result<Option<u64>, InputError> {
     let Some(text) = &spec.start else {
         return Ok(None);
     };
 
     match parse_time_in_unit(spec.unit, text.trim().as_bytes()) {
         Some(start) => Ok(Some(start)),
-        None => Err(Problem::new(format!(
+        None => Err(InputError::new(format!(
             "`start` is `{text}`; this is not a time in {} {OR_DATE}",
             spec.unit.name()
         ))),
@@ -265,8 +266,8 @@ fn parse_time_in_unit(unit: TimeUnit, text: &[u8]) -> Option<u64> {
 /// Formats a field for a message: truncated and escaped.
 pub(super) fn quote_field(field: &[u8]) -> String {
     let text = String::from_utf8_lossy(field);
-    let beginning: String = text.chars().take(QUOTED_CHARACTERS).collect();
-    format!("`{}`", beginning.escape_debug())
+    let prefix: String = text.chars().take(MAX_QUOTED_CHARS).collect();
+    format!("`{}`", prefix.escape_debug())
 }
 
 /// The operation type for a word in the operation column. Accepts the names of edgelag, memcached's

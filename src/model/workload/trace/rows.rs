@@ -5,7 +5,7 @@ use std::io;
 use csv::ByteRecord;
 
 use edgelag_base::csv_line::FieldSplitter;
-use edgelag_base::{Bytes, Duration, LocationIx, Problem, SourceFile, Time};
+use edgelag_base::{Bytes, Duration, InputError, LocationIx, SourceFile, Time};
 
 use super::header::ColumnLayout;
 use super::http_log::{HttpLog, LoggedRequest};
@@ -60,7 +60,7 @@ enum TraceFormat {
 
 impl TraceFormat {
     /// Recognizes the format by the current line, which is the first.
-    fn detect(lines: &mut LineReader, reader: &TraceReader) -> Result<TraceFormat, Problem> {
+    fn detect(lines: &mut LineReader, reader: &TraceReader) -> Result<TraceFormat, InputError> {
         let spec = &reader.spec;
         let Some(log) = HttpLog::open(lines)? else {
             return Ok(TraceFormat::Csv {
@@ -71,8 +71,8 @@ impl TraceFormat {
         };
 
         if !spec.header || spec.columns != ColumnsSpec::default() {
-            let problem = Problem::new("it is a log with predefined fields");
-            return Err(problem.help("remove `columns` and `header` from `trace`"));
+            let error = InputError::new("it is a log with predefined fields");
+            return Err(error.help("remove `columns` and `header` from `trace`"));
         }
         let current = LoggedRequest::default();
         Ok(TraceFormat::Log { log, current })
@@ -85,11 +85,14 @@ impl TraceRows {
     /// # Errors
     /// The file cannot be read, has no known format, or lacks a column. The message calls the file
     /// "it".
-    pub fn open(file: &SourceFile, reader: &TraceReader) -> Result<TraceRows, Problem> {
-        let unreadable = |error: io::Error| Problem::new(error.to_string());
-        let mut lines = file.open().and_then(LineReader::new).map_err(unreadable)?;
-        if !lines.advance().map_err(unreadable)? {
-            return Err(Problem::new(
+    pub fn open(file: &SourceFile, reader: &TraceReader) -> Result<TraceRows, InputError> {
+        let to_input_error = |error: io::Error| InputError::new(error.to_string());
+        let mut lines = file
+            .open()
+            .and_then(LineReader::new)
+            .map_err(to_input_error)?;
+        if !lines.advance().map_err(to_input_error)? {
+            return Err(InputError::new(
                 "it is empty; the first line must contain the column names",
             ));
         }
@@ -130,7 +133,7 @@ impl TraceRows {
                 let row = splitter
                     .split(self.lines.line())
                     .and_then(|record| self.parser.parse_record(record, columns, line));
-                Ok(Some(row.map_err(|problem| BadRow::new(line, problem))))
+                Ok(Some(row.map_err(|error| BadRow::new(line, error))))
             }
             TraceFormat::Log { log, current } => {
                 *current = match log.read(&mut self.lines)? {
@@ -141,7 +144,7 @@ impl TraceRows {
 
                 let line = current.line;
                 let row = self.parser.parse_request(current, log.has_locations);
-                Ok(Some(row.map_err(|problem| BadRow::new(line, problem))))
+                Ok(Some(row.map_err(|error| BadRow::new(line, error))))
             }
         }
     }
@@ -207,20 +210,20 @@ impl RowParser {
         record: &'a ByteRecord,
         columns: &ColumnLayout,
         line: u64,
-    ) -> Result<TraceRow<'a>, Problem> {
-        check_field_count(record, columns.count)?;
+    ) -> Result<TraceRow<'a>, InputError> {
+        check_field_count(record, columns.field_count)?;
         let time_field = record[columns.time].trim_ascii();
         let time = self.parse_time(time_field)?;
         let mut row = self.parse_operation(record, columns)?;
 
-        if !self.is_in_order(time, line) {
-            return Err(Problem::new(format!(
+        if !self.try_advance_time(time, line) {
+            return Err(InputError::new(format!(
                 "the time {} is earlier than in the previous row",
                 quote_field(time_field)
             )));
         }
         self.has_decimals |= time_field.contains(&b'.');
-        row.at = self.time_in_trial(time);
+        row.at = self.trial_time(time);
         Ok(row)
     }
 
@@ -228,14 +231,14 @@ impl RowParser {
         &mut self,
         request: &'a LoggedRequest,
         has_locations: bool,
-    ) -> Result<TraceRow<'a>, Problem> {
+    ) -> Result<TraceRow<'a>, InputError> {
         if request.key.is_empty() {
-            return Err(Problem::new("it has no path"));
+            return Err(InputError::new("it has no path"));
         }
         let kind = match &request.method[..] {
             [] => OpKind::Read,
             method => operation_kind(method).ok_or_else(|| {
-                Problem::new(format!(
+                InputError::new(format!(
                     "{} is not a read or write method",
                     quote_field(method)
                 ))
@@ -247,11 +250,11 @@ impl RowParser {
             None
         };
 
-        if !self.is_in_order(request.time, request.line) {
-            return Err(Problem::new("its time is earlier than in previous rows"));
+        if !self.try_advance_time(request.time, request.line) {
+            return Err(InputError::new("its time is earlier than in previous rows"));
         }
         Ok(TraceRow {
-            at: self.time_in_trial(request.time),
+            at: self.trial_time(request.time),
             location,
             kind,
             key: &request.key,
@@ -263,7 +266,7 @@ impl RowParser {
     }
 
     /// Notes the time of a valid row. Returns whether no row before it has a later one.
-    fn is_in_order(&mut self, time: u64, line: u64) -> bool {
+    fn try_advance_time(&mut self, time: u64, line: u64) -> bool {
         if self.previous_time.is_some_and(|previous| time < previous) {
             self.first_unsorted.get_or_insert(line);
             return false;
@@ -273,13 +276,13 @@ impl RowParser {
     }
 
     /// Converts a time of the file; `None` if it lies before the start of a trial.
-    fn time_in_trial(&mut self, time: u64) -> Option<Time> {
+    fn trial_time(&mut self, time: u64) -> Option<Time> {
         let start = *self.start.get_or_insert(time);
         let since_start = time.checked_sub(start)?;
         Some(Time::ZERO + Duration::from_nanos(since_start))
     }
 
-    fn parse_time(&self, field: &[u8]) -> Result<u64, Problem> {
+    fn parse_time(&self, field: &[u8]) -> Result<u64, InputError> {
         if let Some(time) = self.reader.parse_time(field) {
             return Ok(time);
         }
@@ -288,15 +291,15 @@ impl RowParser {
         // Quote the field only if a valid row has shown that the file is a trace, or if the field
         // looks like a time and so cannot hold a secret.
         let is_known_trace = self.previous_time.is_some();
-        let resembles_a_time = field
+        let looks_like_time = field
             .iter()
             .all(|byte| byte.is_ascii_digit() || b" .:+-TZ".contains(byte));
-        let description = if is_known_trace || resembles_a_time {
+        let description = if is_known_trace || looks_like_time {
             quote_field(field)
         } else {
             "this field".to_owned()
         };
-        Err(self.reader.invalid_time_problem(field, &description))
+        Err(self.reader.invalid_time_error(field, &description))
     }
 
     /// Parses all fields but the time.
@@ -304,10 +307,10 @@ impl RowParser {
         &self,
         record: &'a ByteRecord,
         columns: &ColumnLayout,
-    ) -> Result<TraceRow<'a>, Problem> {
+    ) -> Result<TraceRow<'a>, InputError> {
         let key = record[columns.key].trim_ascii();
         if key.is_empty() {
-            return Err(Problem::new("it has no key"));
+            return Err(InputError::new("it has no key"));
         }
         let kind = match columns.operation {
             Some(column) => parse_kind(record[column].trim_ascii())?,
@@ -321,7 +324,7 @@ impl RowParser {
         let size = parse_size(optional_field(record, columns.size))?;
         let ttl = parse_ttl(optional_field(record, columns.ttl))?;
         let expires = parse_ttl(optional_field(record, columns.expires))?;
-        let writes_a_value = matches!(kind, OpKind::Write | OpKind::Update);
+        let writes_value = matches!(kind, OpKind::Write | OpKind::Update);
 
         Ok(TraceRow {
             at: None,
@@ -330,19 +333,19 @@ impl RowParser {
             key,
             size,
             ttl,
-            expires: if writes_a_value { expires } else { None },
+            expires: if writes_value { expires } else { None },
         })
     }
 }
 
-fn check_field_count(record: &ByteRecord, expected: usize) -> Result<(), Problem> {
+fn check_field_count(record: &ByteRecord, expected: usize) -> Result<(), InputError> {
     let count = record.len();
     if count == expected {
         return Ok(());
     }
 
     let fields = if count == 1 { "field" } else { "fields" };
-    Err(Problem::new(format!(
+    Err(InputError::new(format!(
         "it has {count} {fields}, but the first line has {expected}"
     )))
 }
@@ -355,9 +358,9 @@ fn optional_field(record: &ByteRecord, column: Option<usize>) -> &[u8] {
     }
 }
 
-fn parse_kind(field: &[u8]) -> Result<OpKind, Problem> {
+fn parse_kind(field: &[u8]) -> Result<OpKind, InputError> {
     operation_kind(field).ok_or_else(|| {
-        Problem::new(format!(
+        InputError::new(format!(
             "{} is not an operation; use read, write, update or delete, \
              or names such as get, set, incr or del",
             quote_field(field)
@@ -366,14 +369,14 @@ fn parse_kind(field: &[u8]) -> Result<OpKind, Problem> {
 }
 
 /// Parses a size in bytes; `None` if the field is empty.
-fn parse_size(field: &[u8]) -> Result<Option<Bytes>, Problem> {
+fn parse_size(field: &[u8]) -> Result<Option<Bytes>, InputError> {
     if field.is_empty() {
         return Ok(None);
     }
 
     match parse_digits(field) {
         Some(bytes) if bytes <= MAX_VALUE_SIZE.as_u64() => Ok(Some(Bytes::new(bytes))),
-        _ => Err(Problem::new(format!(
+        _ => Err(InputError::new(format!(
             "{} is not a size in bytes",
             quote_field(field)
         ))),
@@ -381,12 +384,12 @@ fn parse_size(field: &[u8]) -> Result<Option<Bytes>, Problem> {
 }
 
 /// Parses a time to live in seconds; `None` if the field is empty or 0.
-fn parse_ttl(field: &[u8]) -> Result<Option<Duration>, Problem> {
+fn parse_ttl(field: &[u8]) -> Result<Option<Duration>, InputError> {
     if field.is_empty() {
         return Ok(None);
     }
     let Some(nanos) = TimeUnit::Seconds.parse(field) else {
-        return Err(Problem::new(format!(
+        return Err(InputError::new(format!(
             "{} is not a TTL in seconds",
             quote_field(field)
         )));

@@ -7,7 +7,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use edgelag_base::{Duration, Problem, defaults};
+use edgelag_base::{Duration, InputError, defaults};
 
 use super::time_unit::TimeUnit;
 
@@ -96,8 +96,8 @@ impl Visitor<'_> for ColumnRefVisitor {
             return Ok(ColumnRef::Number(number));
         }
 
-        let problem = Problem::new(format!("invalid column number {number}"));
-        Err(E::custom(problem.help("column numbers start at 1")))
+        let error = InputError::new(format!("invalid column number {number}"));
+        Err(E::custom(error.help("column numbers start at 1")))
     }
 }
 

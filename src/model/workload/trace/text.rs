@@ -20,7 +20,7 @@ pub struct TraceText {
 }
 
 enum TextDecoder {
-    Plain(BufReader<HashedFile>),
+    Plain(BufReader<HashingReader>),
     Gzip(Box<BoundedGzip>),
 }
 
@@ -30,7 +30,7 @@ impl TraceText {
     /// # Errors
     /// The beginning of the file cannot be read.
     pub fn new(file: Box<dyn Read + Send>) -> io::Result<TraceText> {
-        let file = HashedFile {
+        let file = HashingReader {
             file,
             hash: Sha256::new(),
             bytes_read: 0,
@@ -40,7 +40,7 @@ impl TraceText {
         let decoder = if file.fill_buf()?.starts_with(GZIP_MAGIC) {
             TextDecoder::Gzip(Box::new(BoundedGzip {
                 decoder: MultiGzDecoder::new(file),
-                text_bytes: 0,
+                decompressed_bytes: 0,
             }))
         } else {
             TextDecoder::Plain(file)
@@ -51,7 +51,7 @@ impl TraceText {
     /// The SHA-256 of the file as it is stored, after its text has been read to the end.
     pub(super) fn sha256(&self) -> [u8; 32] {
         let file = match &self.decoder {
-            TextDecoder::Plain(buffered) => buffered.get_ref(),
+            TextDecoder::Plain(reader) => reader.get_ref(),
             TextDecoder::Gzip(gzip) => gzip.file(),
         };
         file.hash.clone().finalize().into()
@@ -70,13 +70,13 @@ impl Read for TraceText {
 /// Decompresses a file, but fails if its text grows out of proportion, as that of a decompression
 /// bomb does.
 struct BoundedGzip {
-    decoder: MultiGzDecoder<BufReader<HashedFile>>,
+    decoder: MultiGzDecoder<BufReader<HashingReader>>,
     /// The length of the text so far.
-    text_bytes: u64,
+    decompressed_bytes: u64,
 }
 
 impl BoundedGzip {
-    fn file(&self) -> &HashedFile {
+    fn file(&self) -> &HashingReader {
         self.decoder.get_ref().get_ref()
     }
 }
@@ -84,10 +84,10 @@ impl BoundedGzip {
 impl Read for BoundedGzip {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.decoder.read(buffer).map_err(explain_gzip_error)?;
-        self.text_bytes += count as u64;
+        self.decompressed_bytes += count as u64;
 
         let limit = FILE_BYTES.max(self.file().bytes_read * TRACE_EXPANSION);
-        if self.text_bytes > limit {
+        if self.decompressed_bytes > limit {
             let message = format!("it unpacks to more than {TRACE_EXPANSION} times its size");
             return Err(io::Error::new(ErrorKind::InvalidData, message));
         }
@@ -106,13 +106,13 @@ fn explain_gzip_error(error: io::Error) -> io::Error {
 }
 
 /// A file that is hashed while it is read.
-struct HashedFile {
+struct HashingReader {
     file: Box<dyn Read + Send>,
     hash: Sha256,
     bytes_read: u64,
 }
 
-impl Read for HashedFile {
+impl Read for HashingReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = loop {
             match self.file.read(buffer) {
@@ -155,42 +155,47 @@ mod tests {
     /// Several compressed files in succession are one compressed file (RFC 1952, section 2.2). The
     /// hash is that of the file.
     #[test]
-    fn compressed_text_is_decompressed() {
+    fn decompresses_and_hashes_input() {
         let lines: Vec<u8> = (0..50_000)
             .flat_map(|row| format!("{row},{}\n", row * 7).into_bytes())
             .collect();
         let (start, end) = lines.split_at(123_456);
-        let in_two_parts = [gzip(start), gzip(end)].concat();
+        let multi_member = [gzip(start), gzip(end)].concat();
 
-        for file in [lines.clone(), gzip(&lines), in_two_parts] {
-            let hash_of_file: [u8; 32] = Sha256::digest(&file).into();
+        for file in [lines.clone(), gzip(&lines), multi_member] {
+            let expected_hash: [u8; 32] = Sha256::digest(&file).into();
             let (text, hash) = read_all(file).expect("it is intact");
 
             assert!(text == lines, "the text differs");
-            assert_eq!(hash, hash_of_file);
+            assert_eq!(hash, expected_hash);
         }
     }
 
     #[test]
-    fn damaged_data_is_an_error() {
+    fn rejects_corrupt_gzip() {
         let intact = gzip(b"time,key\n1,a\n2,b\n");
-        let cut_in_data = intact[..20].to_vec();
-        let cut_in_header = intact[..5].to_vec();
-        let with_plain_end = [&intact[..], b"1,a\n"].concat();
+        let truncated_data = intact[..20].to_vec();
+        let truncated_header = intact[..5].to_vec();
+        let trailing_garbage = [&intact[..], b"1,a\n"].concat();
 
         // The file ends with four bytes of checksum and four of length.
         let mut wrong_checksum = intact.clone();
         wrong_checksum[intact.len() - 5] ^= 1;
 
-        for damaged in [cut_in_data, cut_in_header, with_plain_end, wrong_checksum] {
-            let error = read_all(damaged).expect_err("it is damaged");
+        for file in [
+            truncated_data,
+            truncated_header,
+            trailing_garbage,
+            wrong_checksum,
+        ] {
+            let error = read_all(file).expect_err("it is damaged");
             assert_eq!(error.to_string(), "its compressed data is corrupt");
         }
     }
 
     /// Deflate shortens equal bytes to about a thousandth.
     #[test]
-    fn small_files_do_not_unpack_to_endless_text() {
+    fn rejects_decompression_bomb() {
         let bomb = gzip(&vec![b'\n'; FILE_BYTES as usize + 1]);
         let error = read_all(bomb).expect_err("it unpacks to too much");
         assert_eq!(

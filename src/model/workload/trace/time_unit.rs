@@ -103,7 +103,7 @@ mod tests {
 
     /// Computed by hand.
     #[test]
-    fn times_are_read_to_the_nanosecond() {
+    fn parses_with_nanosecond_precision() {
         for (unit, text, nanos) in [
             (Seconds, "1700000000.123456789", 1_700_000_000_123_456_789),
             (Seconds, "0.0000000019", 1),
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_text_and_numbers_out_of_range_are_not_times() {
+    fn rejects_malformed_and_out_of_range_times() {
         for text in [
             "",
             ".",

@@ -10,7 +10,7 @@ use edgelag_base::math::{cos, hypot, sin};
 
 use crate::charts::LAND;
 use crate::charts::canvas::rows;
-use crate::charts::layout::{Frame, Point};
+use crate::charts::layout::{Point, Rect};
 use crate::charts::style::PX;
 
 /// Longitude and latitude in degrees.
@@ -18,7 +18,7 @@ pub(crate) type Degrees = (f64, f64);
 
 /// An equirectangular projection that fits some locations into a frame.
 pub(super) struct Projection {
-    pub(super) frame: Frame,
+    pub(super) frame: Rect,
     center: Degrees,
     /// Units per degree of longitude, and of latitude.
     scale: (f64, f64),
@@ -31,10 +31,12 @@ impl Projection {
         const MIN_HEIGHT: i32 = 270 * PX;
         const MAX_HEIGHT: i32 = 390 * PX;
         /// The room for labels above and below the locations.
-        const LABEL_ROOM: i32 = 120 * PX;
+        const LABEL_PADDING: i32 = 120 * PX;
 
-        let longitudes = locations.iter().map(|it| it.0.clamp(-180.0, 180.0));
-        let latitudes = locations.iter().map(|it| it.1.clamp(-90.0, 90.0));
+        let longitudes = locations
+            .iter()
+            .map(|degrees| degrees.0.clamp(-180.0, 180.0));
+        let latitudes = locations.iter().map(|degrees| degrees.1.clamp(-90.0, 90.0));
         let (west, east) = longitudes.minmax().into_option().unwrap_or_default();
         let (south, north) = latitudes.minmax().into_option().unwrap_or_default();
         let center = (west.midpoint(east), south.midpoint(north));
@@ -43,17 +45,17 @@ impl Projection {
         let aspect = cos(center.1.abs().clamp(30.0, 60.0).to_radians());
         let to_fit_width = 0.82 * f64::from(width) / ((east - west) * aspect).max(MIN_DEGREES);
         let scale = to_fit_width
-            .min(f64::from(MAX_HEIGHT - LABEL_ROOM) / (north - south).max(MIN_DEGREES / 2.0));
-        let height = ((north - south) * scale) as i32 + LABEL_ROOM;
+            .min(f64::from(MAX_HEIGHT - LABEL_PADDING) / (north - south).max(MIN_DEGREES / 2.0));
+        let height = ((north - south) * scale) as i32 + LABEL_PADDING;
 
         Projection {
-            frame: Frame::between((0, 0), (width, height.max(MIN_HEIGHT) / PX * PX)),
+            frame: Rect::between((0, 0), (width, height.max(MIN_HEIGHT) / PX * PX)),
             center,
             scale: (scale * aspect, scale),
         }
     }
 
-    pub(super) fn locate(&self, (longitude, latitude): Degrees) -> Point {
+    pub(super) fn project(&self, (longitude, latitude): Degrees) -> Point {
         let right = (longitude.clamp(-180.0, 180.0) - self.center.0) * self.scale.0;
         let up = (latitude.clamp(-90.0, 90.0) - self.center.1) * self.scale.1;
         (
@@ -64,7 +66,7 @@ impl Projection {
 
     /// Splits a link whose shorter way crosses the 180th meridian into two segments, which leave the
     /// map on opposite sides. Returns `None` for any other link.
-    pub(super) fn across_pacific(&self, from: Point, to: Point) -> Option<[Vec<Point>; 2]> {
+    pub(super) fn split_at_antimeridian(&self, from: Point, to: Point) -> Option<[Vec<Point>; 2]> {
         let (west, east) = (from.min(to), from.max(to));
         let direct = f64::from(east.0 - west.0);
         let around = 360.0 * self.scale.0 - direct;
@@ -87,10 +89,10 @@ impl Projection {
         static RINGS: LazyLock<Vec<Vec<Degrees>>> =
             LazyLock::new(|| serde_json::from_str(LAND).expect("the outline is valid"));
 
-        let Frame { right, bottom, .. } = self.frame;
+        let Rect { right, bottom, .. } = self.frame;
         let mut polygons = Vec::new();
         for ring in RINGS.iter() {
-            let points = ring.iter().map(|(x, y)| self.locate((x / 10.0, y / 10.0)));
+            let points = ring.iter().map(|(x, y)| self.project((x / 10.0, y / 10.0)));
             let mut polygon = points.collect_vec();
             polygon.dedup_by(|a, b| distance(*a, *b) < f64::from(2 * PX));
 
@@ -105,25 +107,25 @@ impl Projection {
 }
 
 /// `count` points from top to bottom, in as many columns as they need.
-pub(super) fn stack(count: usize, frame: Frame) -> Vec<Point> {
+pub(super) fn stack(count: usize, frame: Rect) -> Vec<Point> {
     const MAX_ROWS: usize = 30;
 
     let columns = count.div_ceil(MAX_ROWS).max(1);
     let per_column = count.div_ceil(columns).max(1);
-    let middle_of =
+    let cell_center =
         |part: usize, parts: usize, length: i32| rows(2 * part + 1, length) / rows(parts, 2);
 
     let point = |index: usize| {
         (
-            frame.left + middle_of(index / per_column, columns, frame.width()),
-            frame.top + middle_of(index % per_column, per_column, frame.height()),
+            frame.left + cell_center(index / per_column, columns, frame.width()),
+            frame.top + cell_center(index % per_column, per_column, frame.height()),
         )
     };
     (0..count).map(point).collect()
 }
 
 /// `count` points on the ellipse that fills a frame; a single one is in its center.
-pub(super) fn ring(count: usize, frame: Frame) -> Vec<Point> {
+pub(super) fn ring(count: usize, frame: Rect) -> Vec<Point> {
     if count <= 2 {
         return stack(count, frame);
     }
@@ -140,21 +142,21 @@ pub(super) fn ring(count: usize, frame: Frame) -> Vec<Point> {
 
 /// Pushes markers apart until they no longer overlap, as in a Dorling cartogram.
 pub(super) fn separate(points: &mut [&mut Point], radii: &[i32]) {
-    const ROUNDS: usize = 20;
+    const ITERATIONS: usize = 20;
 
-    for _ in 0..ROUNDS {
+    for _ in 0..ITERATIONS {
         for (a, b) in (0..points.len()).flat_map(|b| (0..b).map(move |a| (a, b))) {
             if *points[a] == *points[b] {
                 *points[b] = (points[b].0 + PX, points[b].1 + rows(b % 3, PX) - PX);
             }
 
-            let apart = distance(*points[a], *points[b]);
-            let overlap = f64::from(radii[a] + radii[b] + PX) - apart;
+            let separation = distance(*points[a], *points[b]);
+            let overlap = f64::from(radii[a] + radii[b] + PX) - separation;
             if overlap > 0.0 {
-                let share = -overlap / apart / 2.0;
+                let fraction = -overlap / separation / 2.0;
                 (*points[a], *points[b]) = (
-                    interpolate(*points[a], *points[b], share),
-                    interpolate(*points[b], *points[a], share),
+                    interpolate(*points[a], *points[b], fraction),
+                    interpolate(*points[b], *points[a], fraction),
                 );
             }
         }
@@ -170,11 +172,11 @@ pub(super) fn arc(from: Point, to: Point) -> Vec<Point> {
     let control = (x - (right.1 - left.1) / 9, y + (right.0 - left.0) / 9);
 
     let point = |step: i32| {
-        let share = f64::from(step) / f64::from(STEPS);
+        let fraction = f64::from(step) / f64::from(STEPS);
         interpolate(
-            interpolate(left, control, share),
-            interpolate(control, right, share),
-            share,
+            interpolate(left, control, fraction),
+            interpolate(control, right, fraction),
+            fraction,
         )
     };
     (0..=STEPS).map(point).collect()
@@ -182,40 +184,40 @@ pub(super) fn arc(from: Point, to: Point) -> Vec<Point> {
 
 /// The part of a frame to one side of a vertical line that has exactly the `inside` points; `None`
 /// if no such line separates them from the `outside` ones.
-pub(super) fn side(inside: &[Point], outside: &[Point], frame: Frame) -> Option<Frame> {
+pub(super) fn partition_side(inside: &[Point], outside: &[Point], frame: Rect) -> Option<Rect> {
     let extent = |points: &[Point]| points.iter().map(|&(x, _)| x).minmax().into_option();
     let (first, last) = extent(inside)?;
     let (first_outside, last_outside) = extent(outside)?;
 
     if last < first_outside {
-        return Some(Frame {
+        return Some(Rect {
             right: last.midpoint(first_outside),
             ..frame
         });
     }
-    (last_outside < first).then(|| Frame {
+    (last_outside < first).then(|| Rect {
         left: last_outside.midpoint(first),
         ..frame
     })
 }
 
 /// The part of a polygon where a linear function is not negative (Sutherland and Hodgman, 1974).
-fn clip(polygon: &[Point], depth: impl Fn(Point) -> f64) -> Vec<Point> {
-    let mut kept = Vec::new();
+fn clip(polygon: &[Point], signed_distance: impl Fn(Point) -> f64) -> Vec<Point> {
+    let mut vertices = Vec::new();
     for (&from, &to) in polygon.iter().circular_tuple_windows() {
-        let (before, after) = (depth(from), depth(to));
+        let (before, after) = (signed_distance(from), signed_distance(to));
         if (before < 0.0) != (after < 0.0) {
-            kept.push(interpolate(from, to, before / (before - after)));
+            vertices.push(interpolate(from, to, before / (before - after)));
         }
         if after >= 0.0 {
-            kept.push(to);
+            vertices.push(to);
         }
     }
-    kept
+    vertices
 }
 
-fn interpolate(from: Point, to: Point, share: f64) -> Point {
-    let between = |from: i32, to: i32| from + (share * f64::from(to - from)).round() as i32;
+fn interpolate(from: Point, to: Point, fraction: f64) -> Point {
+    let between = |from: i32, to: i32| from + (fraction * f64::from(to - from)).round() as i32;
     (between(from.0, to.0), between(from.1, to.1))
 }
 

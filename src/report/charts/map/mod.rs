@@ -13,12 +13,12 @@ use plotters::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::callouts::{Callout, Callouts};
-use super::canvas::{Canvas, Draw, Drawn, Tooltip, at_most, rows};
-use super::layout::{Frame, Point, frames_along};
+use super::canvas::{Canvas, Draw, DrawResult, Tooltip, at_most, rows};
+use super::layout::{Point, Rect, rects_along};
 use super::legend::{HALF_SYMBOL, Legend};
-use super::style::{GROUND, INK, PX, SEA, SOFT, Tone, WIDTH};
+use super::style::{GROUND, INK, MUTED, PX, SEA, Tone, WIDTH};
 use super::typography::{Font, Label};
-use super::values::Value;
+use super::values::LabeledValue;
 use geometry::{Degrees, Projection};
 use symbols::Marker;
 pub(crate) use symbols::{Component, LinkKind};
@@ -51,7 +51,7 @@ pub(crate) struct MapLocation {
     pub(crate) faults: Vec<String>,
     /// Whether a partition separates it from the others.
     pub(crate) is_cut_off: bool,
-    pub(crate) value: Option<Value>,
+    pub(crate) value: Option<LabeledValue>,
     /// How the value compares with an earlier run.
     #[serde(skip)]
     pub(crate) change: Option<String>,
@@ -69,23 +69,23 @@ impl Draw for Map {
         self.frame(width).bottom + LEGEND_GAP + self.legend(width).height()
     }
 
-    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let frame = self.frame(canvas.width);
         let markers = self.markers(frame);
-        let points = markers.iter().map(|it| it.at).collect_vec();
+        let points = markers.iter().map(|marker| marker.at).collect_vec();
 
         self.draw_background(canvas, frame, &points)?;
         let mut callouts = Callouts {
-            all: Vec::new(),
-            bounds: frame.grown(-3 * PX),
-            avoided: self.draw_links(canvas, &points)?,
+            items: Vec::new(),
+            bounds: frame.inflate(-3 * PX),
+            soft_obstacles: self.draw_links(canvas, &points)?,
             background: SEA,
         };
 
-        let bottom_first = zip(self.locations(), &markers)
+        let back_to_front = zip(self.locations(), &markers)
             .rev()
-            .sorted_by_key(|(_, it)| !it.is_dot);
-        for (location, marker) in bottom_first {
+            .sorted_by_key(|(_, marker)| !marker.is_dot);
+        for (location, marker) in back_to_front {
             let mut radius = marker.radius();
             if !location.faults.is_empty() {
                 radius += 4 * PX;
@@ -96,21 +96,21 @@ impl Draw for Map {
             }
             marker.draw(canvas)?;
 
-            let area = Frame::around(marker.at, radius);
+            let area = Rect::around(marker.at, radius);
             canvas.tooltips.push(Tooltip {
                 frame: area,
                 text: location.description(),
                 location: Some(location.name.clone()),
             });
             if marker.is_dot {
-                callouts.avoided.push(area);
+                callouts.soft_obstacles.push(area);
             } else {
                 let callout = Callout {
                     marker: marker.at,
                     radius,
                     lines: location.label(),
                 };
-                callouts.all.insert(0, callout);
+                callouts.items.insert(0, callout);
             }
         }
 
@@ -125,54 +125,66 @@ impl Map {
     }
 
     fn projection(&self, width: i32) -> Option<Projection> {
-        let all: Option<Vec<_>> = self.locations().iter().map(|it| it.coordinates).collect();
-        Some(Projection::new(&all?, width))
+        let coordinates: Option<Vec<_>> = self
+            .locations()
+            .iter()
+            .map(|location| location.coordinates)
+            .collect();
+        Some(Projection::new(&coordinates?, width))
     }
 
-    fn frame(&self, width: i32) -> Frame {
+    fn frame(&self, width: i32) -> Rect {
         if let Some(projection) = self.projection(width) {
             return projection.frame;
         }
         let longest = self.columns().iter().map(Vec::len).max().unwrap_or(0);
-        Frame::between((0, 0), (width, 130 * PX + rows(longest.min(7), 40 * PX)))
+        Rect::between((0, 0), (width, 130 * PX + rows(longest.min(7), 40 * PX)))
     }
 
     /// The positions of the clients, the upper caches and the replicas of a diagram.
     fn columns(&self) -> [Vec<usize>; 3] {
         let mut columns = [const { Vec::new() }; 3];
-        let all = self.locations().iter().enumerate();
-        for (position, location) in all.sorted_by_key(|(_, it)| (!it.is_cut_off, &it.name)) {
+        let locations = self.locations().iter().enumerate();
+        for (index, location) in
+            locations.sorted_by_key(|(_, location)| (!location.is_cut_off, &location.name))
+        {
             let column = if location.components.contains(&Component::Replica) {
                 2
             } else {
                 usize::from(location.components.contains(&Component::UpperCache))
             };
-            columns[column].push(position);
+            columns[column].push(index);
         }
         columns
     }
 
     /// If there are too many locations to label, all but the most important one in each area become
     /// dots.
-    fn markers(&self, frame: Frame) -> Vec<Marker<'_>> {
+    fn markers(&self, frame: Rect) -> Vec<Marker<'_>> {
         let points = match self.projection(frame.width()) {
             Some(projection) => {
-                let all = self.locations().iter().filter_map(|it| it.coordinates);
-                all.map(|it| projection.locate(it)).collect()
+                let coordinates = self
+                    .locations()
+                    .iter()
+                    .filter_map(|location| location.coordinates);
+                coordinates
+                    .map(|degrees| projection.project(degrees))
+                    .collect()
             }
-            None => self.diagram(frame),
+            None => self.diagram_positions(frame),
         };
 
-        let room = (frame.width() / WIDTH_PER_LABEL) as usize;
-        let mut areas: Vec<Frame> = Vec::new();
+        let max_labels = (frame.width() / WIDTH_PER_LABEL) as usize;
+        let mut areas: Vec<Rect> = Vec::new();
         let mut markers = Vec::new();
         for (rank, (location, at)) in zip(self.locations(), points).enumerate() {
-            let area = Frame::around(at, WIDTH_PER_LABEL * 2 / 3);
-            let is_key =
+            let area = Rect::around(at, WIDTH_PER_LABEL * 2 / 3);
+            let is_important =
                 location.components.contains(&Component::Replica) || !location.faults.is_empty();
-            let is_labeled = self.locations.len() <= room
-                || (is_key && rank < room / 2)
-                || (areas.len() < room * 3 / 4 && !areas.iter().any(|it| it.overlaps(area)));
+            let is_labeled = self.locations.len() <= max_labels
+                || (is_important && rank < max_labels / 2)
+                || (areas.len() < max_labels * 3 / 4
+                    && !areas.iter().any(|other| other.overlaps(area)));
 
             areas.extend(is_labeled.then_some(area));
             markers.push(Marker {
@@ -184,38 +196,38 @@ impl Map {
 
         let (radii, mut points): (Vec<_>, Vec<_>) = markers
             .iter_mut()
-            .filter(|it| !it.is_dot)
-            .map(|it| (it.radius(), &mut it.at))
+            .filter(|marker| !marker.is_dot)
+            .map(|marker| (marker.radius(), &mut marker.at))
             .unzip();
         geometry::separate(&mut points, &radii);
         markers
     }
 
-    fn diagram(&self, frame: Frame) -> Vec<Point> {
-        let strip = |from_percent: i32, to_percent: i32, margin: i32| Frame {
+    fn diagram_positions(&self, frame: Rect) -> Vec<Point> {
+        let strip = |from_percent: i32, to_percent: i32, margin: i32| Rect {
             left: frame.width() * from_percent / 100,
             right: frame.width() * to_percent / 100,
-            ..frame.grown(-margin * PX)
+            ..frame.inflate(-margin * PX)
         };
 
         let columns = self.columns();
         let [clients, caches, replicas] = columns.each_ref().map(Vec::len);
-        let arranged = [
+        let column_points = [
             geometry::stack(clients, strip(16, 36, 12)),
             geometry::stack(caches, strip(40, 48, 30)),
             geometry::ring(replicas, strip(58, 82, 48)),
         ];
 
-        let located = columns.concat().into_iter().zip(arranged.concat());
-        located.sorted().map(|(_, point)| point).collect()
+        let indexed_points = columns.concat().into_iter().zip(column_points.concat());
+        indexed_points.sorted().map(|(_, point)| point).collect()
     }
 
     fn draw_background<B: DrawingBackend>(
         &self,
         canvas: &Canvas<B>,
-        frame: Frame,
+        frame: Rect,
         points: &[Point],
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         canvas.fill(frame, SEA)?;
         for land in self
             .projection(frame.width())
@@ -226,11 +238,13 @@ impl Map {
         }
 
         let points_where = |is_cut_off: bool| {
-            let located =
-                zip(self.locations(), points).filter(|(it, _)| it.is_cut_off == is_cut_off);
-            located.map(|(_, &at)| at).collect_vec()
+            let members = zip(self.locations(), points)
+                .filter(|(location, _)| location.is_cut_off == is_cut_off);
+            members.map(|(_, &at)| at).collect_vec()
         };
-        if let Some(side) = geometry::side(&points_where(true), &points_where(false), frame) {
+        if let Some(side) =
+            geometry::partition_side(&points_where(true), &points_where(false), frame)
+        {
             canvas.fill(side, Tone::Failed.color().mix(0.1))?;
         }
         Ok(())
@@ -241,13 +255,13 @@ impl Map {
         &self,
         canvas: &Canvas<B>,
         points: &[Point],
-    ) -> Drawn<B, Vec<Frame>> {
+    ) -> DrawResult<B, Vec<Rect>> {
         let links = at_most(MAX_LINKS, &self.links);
 
         let projection = self.projection(canvas.width);
-        let mut avoided = Vec::new();
+        let mut obstacles = Vec::new();
         for kind in self.link_kinds() {
-            let links = links.iter().filter(|it| it.kind == kind).collect_vec();
+            let links = links.iter().filter(|link| link.kind == kind).collect_vec();
             let is_crowded = links.len() > MAX_DISTINCT_LINKS;
             for link in links {
                 let [Some(&from), Some(&to)] = link.ends.map(|end| points.get(end)) else {
@@ -255,7 +269,7 @@ impl Map {
                 };
                 let lines = match projection
                     .as_ref()
-                    .and_then(|projection| projection.across_pacific(from, to))
+                    .and_then(|projection| projection.split_at_antimeridian(from, to))
                 {
                     Some(halves) => halves.to_vec(),
                     None if is_crowded => vec![vec![from, to]],
@@ -264,34 +278,35 @@ impl Map {
 
                 for line in lines {
                     if !is_crowded {
-                        avoided.extend(line.array_windows().flat_map(|&[a, b]| frames_along(a, b)));
+                        obstacles
+                            .extend(line.array_windows().flat_map(|&[a, b]| rects_along(a, b)));
                     }
                     kind.draw(canvas, line, is_crowded)?;
                 }
             }
         }
-        Ok(avoided)
+        Ok(obstacles)
     }
 
     /// In the order in which a request meets them.
     fn components(&self) -> impl Iterator<Item = Component> {
-        let all = self.locations().iter().flat_map(|it| &it.components);
-        all.copied().unique().sorted()
+        let components = self
+            .locations()
+            .iter()
+            .flat_map(|location| &location.components);
+        components.copied().unique().sorted()
     }
 
     fn link_kinds(&self) -> impl Iterator<Item = LinkKind> {
-        self.links.iter().map(|it| it.kind).unique().sorted()
+        self.links.iter().map(|link| link.kind).unique().sorted()
     }
 
     fn legend(&self, width: i32) -> Legend {
-        let links = self.link_kinds().map(LinkKind::meaning);
-        Legend::new(
-            self.components().map(Component::meaning).chain(links),
-            width,
-        )
+        let links = self.link_kinds().map(LinkKind::label);
+        Legend::new(self.components().map(Component::label).chain(links), width)
     }
 
-    fn draw_legend<B: DrawingBackend>(&self, canvas: &mut Canvas<B>, top: i32) -> Drawn<B> {
+    fn draw_legend<B: DrawingBackend>(&self, canvas: &mut Canvas<B>, top: i32) -> DrawResult<B> {
         let mut centers = self.legend(canvas.width).draw(canvas, top)?.into_iter();
         for (component, at) in self.components().zip(&mut centers) {
             let marker = Marker {
@@ -314,33 +329,36 @@ impl Map {
 
 impl MapLocation {
     fn label(&self) -> Vec<Label> {
-        const ROOM: i32 = WIDTH * 2 / 5;
+        const MAX_WIDTH: i32 = WIDTH * 2 / 5;
 
         let ink = if self.components.is_empty() {
-            SOFT
+            MUTED
         } else {
             INK
         };
-        let mut lines = Font::regular(ink).wrap(&self.name, ROOM, 2);
+        let mut lines = Font::regular(ink).wrap(&self.name, MAX_WIDTH, 2);
         lines.extend(
             self.value
                 .iter()
-                .map(|it| Font::bold(INK).fit(&it.text, ROOM)),
+                .map(|value| Font::bold(INK).fit(&value.text, MAX_WIDTH)),
         );
         lines.extend(
             self.change
                 .iter()
-                .map(|it| Font::regular(Tone::New.ink()).fit(it, ROOM)),
+                .map(|change| Font::regular(Tone::New.ink()).fit(change, MAX_WIDTH)),
         );
-        lines.extend(Font::bold(Tone::Failed.ink()).wrap(&self.faults.join(", "), ROOM, 2));
+        lines.extend(Font::bold(Tone::Failed.ink()).wrap(&self.faults.join(", "), MAX_WIDTH, 2));
         lines
     }
 
     fn description(&self) -> String {
-        let components = self.components.iter().map(|it| it.meaning().to_owned());
+        let components = self
+            .components
+            .iter()
+            .map(|component| component.label().to_owned());
         let mut parts = components
             .chain(self.faults.clone())
-            .chain(self.value.iter().map(Value::with_interval));
+            .chain(self.value.iter().map(LabeledValue::with_interval));
         format!("{}: {}", self.name, parts.join(", "))
     }
 }

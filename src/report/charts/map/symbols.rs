@@ -4,7 +4,7 @@ use plotters::element::DashedPathElement;
 use plotters::prelude::*;
 use serde::{Deserialize, Serialize};
 
-use crate::charts::canvas::{Canvas, Drawn};
+use crate::charts::canvas::{Canvas, DrawResult};
 use crate::charts::layout::Point;
 use crate::charts::shape::Shape;
 use crate::charts::style::{INK, PAPER, PX, Tone, stroke};
@@ -34,7 +34,7 @@ pub(crate) enum LinkKind {
 }
 
 impl Component {
-    pub(super) fn meaning(self) -> &'static str {
+    pub(super) fn label(self) -> &'static str {
         match self {
             Component::Leader => "primary or leader",
             Component::Clients => "clients",
@@ -63,7 +63,7 @@ impl Marker<'_> {
     }
 
     /// The radius within the rings of the caches.
-    fn core(&self) -> i32 {
+    fn core_radius(&self) -> i32 {
         let pixels = match self.components.iter().max() {
             Some(Component::Leader) => 11,
             Some(Component::Replica) => 8,
@@ -76,11 +76,12 @@ impl Marker<'_> {
         if self.is_dot {
             return 3 * PX;
         }
-        let rings = [Component::Cache, Component::UpperCache].map(|it| i32::from(self.has(it)));
-        self.core() + 3 * PX * (rings[0] + rings[1])
+        let rings =
+            [Component::Cache, Component::UpperCache].map(|cache| i32::from(self.has(cache)));
+        self.core_radius() + 3 * PX * (rings[0] + rings[1])
     }
 
-    pub(super) fn draw<B: DrawingBackend>(&self, canvas: &Canvas<B>) -> Drawn<B> {
+    pub(super) fn draw<B: DrawingBackend>(&self, canvas: &Canvas<B>) -> DrawResult<B> {
         let at = self.at;
         let area = &canvas.area;
         let disc =
@@ -109,13 +110,13 @@ impl Marker<'_> {
             area.draw(&Shape::Diamond.at(at, self.radius(), Tone::Old.color().mix(0.5)))?;
         }
         if self.has(Component::Cache) {
-            body(self.core() + 3 * PX, Tone::Old.color())?;
-            body(self.core() + PX, PAPER)?;
+            body(self.core_radius() + 3 * PX, Tone::Old.color())?;
+            body(self.core_radius() + PX, PAPER)?;
         }
         if self.has(Component::Leader) {
             area.draw(&Shape::Star.at(at, 8 * PX, INK))?;
         } else if self.is_square() || self.has(Component::Clients) {
-            body(self.core(), INK)?;
+            body(self.core_radius(), INK)?;
         }
         if self.has(Component::Clients) {
             disc(3 * PX, PAPER)?;
@@ -125,7 +126,7 @@ impl Marker<'_> {
 }
 
 impl LinkKind {
-    pub(super) fn meaning(self) -> &'static str {
+    pub(super) fn label(self) -> &'static str {
         match self {
             LinkKind::Route => "route to the store",
             LinkKind::Replication => "replication",
@@ -139,7 +140,7 @@ impl LinkKind {
         canvas: &Canvas<B>,
         points: Vec<Point>,
         is_crowded: bool,
-    ) -> Drawn<B> {
+    ) -> DrawResult<B> {
         let (opacity, dash) = if is_crowded {
             (0.35, 30 * PX)
         } else {

@@ -10,7 +10,7 @@ use edgelag_report::Chart;
 use edgelag_test_support::pictures;
 
 /// Numbers at which scales, ticks and divisions tend to break.
-const AWKWARD_NUMBERS: [f64; 12] = [
+const EDGE_CASE_NUMBERS: [f64; 12] = [
     0.0,
     -0.0,
     1.0,
@@ -25,7 +25,7 @@ const AWKWARD_NUMBERS: [f64; 12] = [
     f64::MIN,
 ];
 
-const AWKWARD_TEXTS: [&str; 12] = [
+const EDGE_CASE_STRINGS: [&str; 12] = [
     "",
     " ",
     "4.8 ms",
@@ -44,30 +44,30 @@ const AWKWARD_TEXTS: [&str; 12] = [
 const MAX_BYTES: usize = 1 << 20;
 
 /// Draws the data of charts.
-struct Data {
+struct Fuzzer {
     rng: Xoshiro256PlusPlus,
     /// The size of ordinary numbers.
     scale: f64,
     /// The share of the numbers that are awkward.
-    awkward: f64,
+    edge_case_probability: f64,
     /// Whether all ordinary numbers are the same.
     is_constant: bool,
 }
 
-impl Data {
-    fn new(seed: u64) -> Data {
+impl Fuzzer {
+    fn new(seed: u64) -> Fuzzer {
         let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed);
-        Data {
+        Fuzzer {
             scale: 10_f64.powi(rng.random_range(-6..=7)),
-            awkward: *[0.0, 0.1, 1.0].choose(&mut rng).unwrap(),
+            edge_case_probability: *[0.0, 0.1, 1.0].choose(&mut rng).unwrap(),
             is_constant: rng.random_bool(0.2),
             rng,
         }
     }
 
     fn number(&mut self) -> f64 {
-        if self.rng.random_bool(self.awkward) {
-            *AWKWARD_NUMBERS.choose(&mut self.rng).unwrap()
+        if self.rng.random_bool(self.edge_case_probability) {
+            *EDGE_CASE_NUMBERS.choose(&mut self.rng).unwrap()
         } else if self.is_constant {
             self.scale
         } else {
@@ -76,42 +76,46 @@ impl Data {
     }
 
     fn text(&mut self) -> &'static str {
-        AWKWARD_TEXTS.choose(&mut self.rng).unwrap()
+        EDGE_CASE_STRINGS.choose(&mut self.rng).unwrap()
     }
 
     fn flag(&mut self) -> bool {
         self.rng.random()
     }
 
-    fn one_of(&mut self, words: &[&'static str]) -> &'static str {
-        words.choose(&mut self.rng).unwrap()
+    fn one_of(&mut self, choices: &[&'static str]) -> &'static str {
+        choices.choose(&mut self.rng).unwrap()
     }
 
-    fn list(&mut self, item: fn(&mut Data) -> Value) -> Vec<Value> {
-        self.list_of_one_of(&[0, 1, 2, 3, 8, 17, 300], item)
+    fn list(&mut self, item: fn(&mut Fuzzer) -> Value) -> Vec<Value> {
+        self.list_with_lengths(&[0, 1, 2, 3, 8, 17, 300], item)
     }
 
     /// For lists whose items have lists.
-    fn short_list(&mut self, item: fn(&mut Data) -> Value) -> Vec<Value> {
-        self.list_of_one_of(&[0, 1, 2, 4, 9], item)
+    fn short_list(&mut self, item: fn(&mut Fuzzer) -> Value) -> Vec<Value> {
+        self.list_with_lengths(&[0, 1, 2, 4, 9], item)
     }
 
-    fn list_of_one_of(&mut self, lengths: &[usize], item: fn(&mut Data) -> Value) -> Vec<Value> {
+    fn list_with_lengths(
+        &mut self,
+        lengths: &[usize],
+        item: fn(&mut Fuzzer) -> Value,
+    ) -> Vec<Value> {
         let length = *lengths.choose(&mut self.rng).unwrap();
         (0..length).map(|_| item(self)).collect()
     }
 
     /// Half of the time in the order of a key, as edgelag would write it.
-    fn curve(&mut self, key: &str, item: fn(&mut Data) -> Value) -> Vec<Value> {
+    fn curve(&mut self, key: &str, item: fn(&mut Fuzzer) -> Value) -> Vec<Value> {
         let mut items = self.list(item);
         if self.flag() {
-            let at = |item: &Value| item[key].as_f64().unwrap();
-            items.sort_by(|a, b| at(a).total_cmp(&at(b)));
+            let sort_key = |item: &Value| item[key].as_f64().unwrap();
+            items.sort_by(|a, b| sort_key(a).total_cmp(&sort_key(b)));
         }
         items
     }
 
-    fn maybe(&mut self, item: fn(&mut Data) -> Value) -> Value {
+    fn maybe(&mut self, item: fn(&mut Fuzzer) -> Value) -> Value {
         if self.rng.random_bool(0.8) {
             item(self)
         } else {
@@ -129,13 +133,13 @@ impl Data {
 
     /// Without a number, it is infinite.
     fn value(&mut self) -> Value {
-        let number = self.maybe(|data| data.number().into());
+        let number = self.maybe(|fuzzer| fuzzer.number().into());
         json!({
             "number": number,
             "is_at_least": self.flag(),
             "text": self.text(),
             "interval": self.text(),
-            "bounds": self.maybe(Data::pair),
+            "bounds": self.maybe(Fuzzer::pair),
         })
     }
 
@@ -149,197 +153,197 @@ impl Data {
 }
 
 /// A point of a curve of shares, with its interval.
-fn curve_point(data: &mut Data) -> Value {
-    let share = data.number() / data.scale.max(1.0);
-    json!({ "x": data.number(), "y": share, "interval": data.maybe(Data::pair) })
+fn curve_point(fuzzer: &mut Fuzzer) -> Value {
+    let fraction = fuzzer.number() / fuzzer.scale.max(1.0);
+    json!({ "x": fuzzer.number(), "y": fraction, "interval": fuzzer.maybe(Fuzzer::pair) })
 }
 
-fn map(data: &mut Data) -> Value {
-    json!({ "locations": data.list(location), "links": data.list(link) })
+fn map(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "locations": fuzzer.list(location), "links": fuzzer.list(link) })
 }
 
-fn location(data: &mut Data) -> Value {
+fn location(fuzzer: &mut Fuzzer) -> Value {
     const COMPONENTS: [&str; 5] = ["clients", "cache", "upper_cache", "replica", "leader"];
 
-    let has_coordinates = data.rng.random_bool(0.98);
+    let has_coordinates = fuzzer.rng.random_bool(0.98);
     json!({
-        "name": data.text(),
-        "coordinates": has_coordinates.then(|| data.pair()),
-        "components": data.short_list(|data| data.one_of(&COMPONENTS).into()),
-        "faults": data.short_list(|data| data.text().into()),
-        "is_cut_off": data.flag(),
-        "value": data.maybe(Data::value),
+        "name": fuzzer.text(),
+        "coordinates": has_coordinates.then(|| fuzzer.pair()),
+        "components": fuzzer.short_list(|fuzzer| fuzzer.one_of(&COMPONENTS).into()),
+        "faults": fuzzer.short_list(|fuzzer| fuzzer.text().into()),
+        "is_cut_off": fuzzer.flag(),
+        "value": fuzzer.maybe(Fuzzer::value),
     })
 }
 
-fn link(data: &mut Data) -> Value {
+fn link(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "ends": [data.rng.random_range(0..12), data.rng.random_range(0..12)],
-        "kind": data.one_of(&["route", "replication", "faulty"]),
+        "ends": [fuzzer.rng.random_range(0..12), fuzzer.rng.random_range(0..12)],
+        "kind": fuzzer.one_of(&["route", "replication", "faulty"]),
     })
 }
 
-fn heatmap(data: &mut Data) -> Value {
+fn heatmap(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "tone": data.tone(),
-        "rows": data.list(|data| data.text().into()),
-        "columns": data.list(|data| data.text().into()),
-        "cells": data.short_list(|data| data.list(cell).into()),
+        "tone": fuzzer.tone(),
+        "rows": fuzzer.list(|fuzzer| fuzzer.text().into()),
+        "columns": fuzzer.list(|fuzzer| fuzzer.text().into()),
+        "cells": fuzzer.short_list(|fuzzer| fuzzer.list(cell).into()),
     })
 }
 
-fn cell(data: &mut Data) -> Value {
+fn cell(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "value": data.maybe(Data::value),
-        "remark": data.text(),
-        "is_never": data.flag(),
-        "is_chosen": data.flag(),
+        "value": fuzzer.maybe(Fuzzer::value),
+        "remark": fuzzer.text(),
+        "is_never": fuzzer.flag(),
+        "is_chosen": fuzzer.flag(),
     })
 }
 
-fn bars(data: &mut Data) -> Value {
-    json!({ "tone": data.tone(), "bars": data.list(bar) })
+fn bars(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "tone": fuzzer.tone(), "bars": fuzzer.list(bar) })
 }
 
-fn bar(data: &mut Data) -> Value {
-    json!({ "name": data.text(), "value": data.value() })
+fn bar(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "name": fuzzer.text(), "value": fuzzer.value() })
 }
 
-fn table(data: &mut Data) -> Value {
-    json!({ "headings": data.short_list(|data| json!(data.text())), "rows": data.list(table_row) })
+fn table(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "headings": fuzzer.short_list(|fuzzer| json!(fuzzer.text())), "rows": fuzzer.list(table_row) })
 }
 
-fn table_row(data: &mut Data) -> Value {
-    json!({ "name": data.text(), "is_best": data.flag(), "cells": data.short_list(table_cell) })
+fn table_row(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "name": fuzzer.text(), "is_best": fuzzer.flag(), "cells": fuzzer.short_list(table_cell) })
 }
 
-fn table_cell(data: &mut Data) -> Value {
-    let gauge = json!({ "value": data.number(), "threshold": data.number() });
-    json!({ "text": data.text(), "fails": data.flag(), "gauge": gauge })
+fn table_cell(fuzzer: &mut Fuzzer) -> Value {
+    let gauge = json!({ "value": fuzzer.number(), "threshold": fuzzer.number() });
+    json!({ "text": fuzzer.text(), "fails": fuzzer.flag(), "gauge": gauge })
 }
 
-fn lines(data: &mut Data) -> Value {
+fn lines(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "x": data.one_of(&["quantile", "seconds_since_write", "seconds_of_trial"]),
-        "y": data.quantity(),
-        "series": data.short_list(|data| json!({ "text": data.text(), "tone": data.tone() })),
-        "facets": data.short_list(facet),
+        "x": fuzzer.one_of(&["quantile", "seconds_since_write", "seconds_of_trial"]),
+        "y": fuzzer.quantity(),
+        "series": fuzzer.short_list(|fuzzer| json!({ "text": fuzzer.text(), "tone": fuzzer.tone() })),
+        "facets": fuzzer.short_list(facet),
     })
 }
 
-fn facet(data: &mut Data) -> Value {
+fn facet(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "name": data.text(),
-        "incidents": data.list(Data::pair),
-        "lines": data.short_list(line),
+        "name": fuzzer.text(),
+        "incidents": fuzzer.list(Fuzzer::pair),
+        "lines": fuzzer.short_list(line),
     })
 }
 
-fn line(data: &mut Data) -> Value {
-    json!({ "series": data.rng.random_range(0..12), "samples": data.curve("x", curve_point) })
+fn line(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "series": fuzzer.rng.random_range(0..12), "samples": fuzzer.curve("x", curve_point) })
 }
 
-fn setting(data: &mut Data) -> Value {
+fn setting(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "name": data.text(),
-        "quantity": data.quantity(),
-        "tone": data.tone(),
-        "limit": data.maybe(Data::limit),
-        "points": data.curve("at", setting_point),
+        "name": fuzzer.text(),
+        "quantity": fuzzer.quantity(),
+        "tone": fuzzer.tone(),
+        "limit": fuzzer.maybe(Fuzzer::limit),
+        "points": fuzzer.curve("at", setting_point),
     })
 }
 
-fn setting_point(data: &mut Data) -> Value {
+fn setting_point(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "at": data.number(),
-        "name": data.text(),
-        "value": data.value(),
-        "misses": data.flag(),
-        "is_chosen": data.flag(),
+        "at": fuzzer.number(),
+        "name": fuzzer.text(),
+        "value": fuzzer.value(),
+        "misses": fuzzer.flag(),
+        "is_chosen": fuzzer.flag(),
     })
 }
 
-fn trade_off(data: &mut Data) -> Value {
-    json!({ "x": dimension(data), "y": dimension(data), "cases": data.list(dot) })
+fn trade_off(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "x": dimension(fuzzer), "y": dimension(fuzzer), "cases": fuzzer.list(dot) })
 }
 
-fn dimension(data: &mut Data) -> Value {
-    json!({ "name": data.text(), "quantity": data.quantity(), "limit": data.maybe(Data::limit) })
+fn dimension(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "name": fuzzer.text(), "quantity": fuzzer.quantity(), "limit": fuzzer.maybe(Fuzzer::limit) })
 }
 
-fn dot(data: &mut Data) -> Value {
+fn dot(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "name": data.text(),
-        "x": data.value(),
-        "y": data.value(),
-        "is_chosen": data.flag(),
+        "name": fuzzer.text(),
+        "x": fuzzer.value(),
+        "y": fuzzer.value(),
+        "is_chosen": fuzzer.flag(),
     })
 }
 
-fn story(data: &mut Data) -> Value {
+fn narrative(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "length": data.number(),
-        "lanes": data.short_list(lane),
-        "steps": data.curve("at", step),
+        "length": fuzzer.number(),
+        "lanes": fuzzer.short_list(lane),
+        "steps": fuzzer.curve("at", step),
     })
 }
 
-fn lane(data: &mut Data) -> Value {
-    json!({ "name": data.text(), "periods": data.list(period) })
+fn lane(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "name": fuzzer.text(), "periods": fuzzer.list(period) })
 }
 
-fn period(data: &mut Data) -> Value {
+fn period(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "from": data.number(),
-        "to": data.number(),
-        "tone": data.tone(),
-        "label": data.text(),
-        "is_stale": data.flag(),
+        "from": fuzzer.number(),
+        "to": fuzzer.number(),
+        "tone": fuzzer.tone(),
+        "label": fuzzer.text(),
+        "is_stale": fuzzer.flag(),
     })
 }
 
-fn step(data: &mut Data) -> Value {
+fn step(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "at": data.number(),
-        "time": data.text(),
-        "lane": data.rng.random_range(0..12),
-        "arrow": { "from": data.rng.random_range(0..12) },
-        "tone": data.tone(),
-        "text": data.text(),
+        "at": fuzzer.number(),
+        "time": fuzzer.text(),
+        "lane": fuzzer.rng.random_range(0..12),
+        "arrow": { "from": fuzzer.rng.random_range(0..12) },
+        "tone": fuzzer.tone(),
+        "text": fuzzer.text(),
     })
 }
 
-fn fit(data: &mut Data) -> Value {
-    json!({ "pairs": data.list(fit_pair), "footnote": data.text() })
+fn fit(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "pairs": fuzzer.list(fit_pair), "footnote": fuzzer.text() })
 }
 
-fn fit_pair(data: &mut Data) -> Value {
+fn fit_pair(fuzzer: &mut Fuzzer) -> Value {
     json!({
-        "name": data.text(),
-        "block": data.rng.random_range(0..3),
-        "measured": data.value(),
-        "predicted": data.value(),
-        "remark": data.text(),
-        "tone": data.tone(),
+        "name": fuzzer.text(),
+        "block": fuzzer.rng.random_range(0..3),
+        "measured": fuzzer.value(),
+        "predicted": fuzzer.value(),
+        "remark": fuzzer.text(),
+        "tone": fuzzer.tone(),
     })
 }
 
 #[track_caller]
-fn assert_holds_for_any_data(kind: &str, plot: fn(&mut Data) -> Value) {
+fn fuzz_chart(kind: &str, plot: fn(&mut Fuzzer) -> Value) {
     /// Those that plotters and the wrapper write. A name that became markup would add another.
-    const ELEMENTS: [&str; 10] = [
+    const ALLOWED_ELEMENTS: [&str; 10] = [
         "svg", "style", "g", "rect", "circle", "line", "polyline", "polygon", "text", "title",
     ];
 
     for seed in 0..150 {
-        let mut data = Data::new(seed);
-        let stored = json!({
+        let mut fuzzer = Fuzzer::new(seed);
+        let chart_json = json!({
             "name": "any",
-            "title": data.text(),
-            "subtitle": data.text(),
-            "plot": { kind: plot(&mut data) },
+            "title": fuzzer.text(),
+            "subtitle": fuzzer.text(),
+            "plot": { kind: plot(&mut fuzzer) },
         });
-        let chart: Chart = serde_json::from_value(stored).unwrap();
+        let chart: Chart = serde_json::from_value(chart_json).unwrap();
         let svg = chart.to_svg();
 
         assert!(svg.len() < MAX_BYTES, "seed {seed}: {} bytes", svg.len());
@@ -347,59 +351,59 @@ fn assert_holds_for_any_data(kind: &str, plot: fn(&mut Data) -> Value) {
         let document = document.unwrap_or_else(|error| panic!("seed {seed}: {error}"));
         for element in document.descendants().filter(roxmltree::Node::is_element) {
             let name = element.tag_name().name();
-            assert!(ELEMENTS.contains(&name), "seed {seed}: <{name}>");
+            assert!(ALLOWED_ELEMENTS.contains(&name), "seed {seed}: <{name}>");
         }
-        pictures::assert_texts_have_room(&format!("seed {seed}"), &svg);
+        pictures::assert_labels_fit(&format!("seed {seed}"), &svg);
     }
 }
 
 #[test]
 fn heatmaps() {
-    assert_holds_for_any_data("heatmap", heatmap);
+    fuzz_chart("heatmap", heatmap);
 }
 
 #[test]
 #[ignore = "slow"]
 fn maps() {
-    assert_holds_for_any_data("map", map);
+    fuzz_chart("map", map);
 }
 
 #[test]
 fn named_bars() {
-    assert_holds_for_any_data("bars", bars);
+    fuzz_chart("bars", bars);
 }
 
 #[test]
 fn tables_with_bars() {
-    assert_holds_for_any_data("table", table);
+    fuzz_chart("table", table);
 }
 
 #[test]
 #[ignore = "slow"]
 fn line_charts() {
-    assert_holds_for_any_data("lines", lines);
+    fuzz_chart("lines", lines);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_metric_over_a_setting() {
-    assert_holds_for_any_data("setting", setting);
+fn metric_by_setting() {
+    fuzz_chart("setting", setting);
 }
 
 #[test]
 #[ignore = "slow"]
 fn trade_offs() {
-    assert_holds_for_any_data("trade_off", trade_off);
+    fuzz_chart("trade_off", trade_off);
 }
 
 #[test]
 #[ignore = "slow"]
-fn stories() {
-    assert_holds_for_any_data("story", story);
+fn narratives() {
+    fuzz_chart("story", narrative);
 }
 
 #[test]
 #[ignore = "slow"]
 fn measured_and_predicted() {
-    assert_holds_for_any_data("fit", fit);
+    fuzz_chart("fit", fit);
 }

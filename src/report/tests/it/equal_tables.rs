@@ -1,17 +1,17 @@
 //! Scenarios that mean the same give the same tables.
 
-use edgelag_experiment::Results;
+use edgelag_experiment::ExperimentResults;
 use edgelag_report::Bundle;
 use edgelag_test_support::generator::part::{self, all, one_of, set};
 use edgelag_test_support::generator::{
-    ALL_OPERATIONS, Feature, READS_AND_WRITES, Sample, Scenarios,
+    ALL_OPERATIONS, Feature, GeneratedScenario, READS_AND_WRITES, Scenarios,
 };
 use edgelag_test_support::repository::has_extension;
 
 /// All tables except those that list faults.
-fn tables(sample: &Sample) -> Vec<(String, Vec<u8>)> {
-    let outcomes = sample.run(1);
-    let results = Results::new(&outcomes);
+fn tables(sample: &GeneratedScenario) -> Vec<(String, Vec<u8>)> {
+    let trials = sample.run(1);
+    let results = ExperimentResults::new(&trials);
     let report = Bundle::new(sample.scenario(), &results).report();
     let mut files = report.tables();
     files.retain(|(name, _)| has_extension(name, "csv") && name != "faults.csv");
@@ -21,7 +21,7 @@ fn tables(sample: &Sample) -> Vec<(String, Vec<u8>)> {
 /// At a location that has nothing but a replica, `replica-down` equals `site-down`.
 #[test]
 #[ignore = "slow"]
-fn a_lone_replica_fails_like_its_site() {
+fn replica_down_matches_site_down_for_lone_replica() {
     let period = all([
         set("start", part::millis(1_000..=8_000)),
         set("for", one_of(["300ms", "2s", "1h"])),
@@ -49,17 +49,17 @@ fn a_lone_replica_fails_like_its_site() {
             .without("fault.same.what")
             .with(&format!("fault.same.what.replica-down.at = {at:?}"));
 
-        for ((name, expected), (_, found)) in tables(sample).iter().zip(&tables(&replica_down)) {
-            assert!(expected == found, "{name} differs");
+        for ((name, expected), (_, actual)) in tables(sample).iter().zip(&tables(&replica_down)) {
+            assert!(expected == actual, "{name} differs");
         }
     });
 }
 
 /// All files of a run with this number of threads.
 #[track_caller]
-fn files(sample: &Sample, threads: usize) -> Vec<(String, Vec<u8>)> {
-    let outcomes = sample.run(threads);
-    Bundle::new(sample.scenario(), &Results::new(&outcomes))
+fn files(sample: &GeneratedScenario, threads: usize) -> Vec<(String, Vec<u8>)> {
+    let trials = sample.run(threads);
+    Bundle::new(sample.scenario(), &ExperimentResults::new(&trials))
         .report()
         .tables()
 }
@@ -67,13 +67,13 @@ fn files(sample: &Sample, threads: usize) -> Vec<(String, Vec<u8>)> {
 /// The text of the scenario and the seed determine every byte of the results, independent of
 /// threads.
 #[test]
-fn equal_seeds_give_equal_bytes() {
+fn same_seed_produces_identical_output() {
     let cached = Scenarios::simple().always(Feature::Caches);
     cached.mixes(&[ALL_OPERATIONS]).check(12, |sample| {
-        let once = files(sample, 1);
-        assert!(once == files(sample, 2), "threads change the files");
+        let baseline = files(sample, 1);
+        assert!(baseline == files(sample, 2), "threads change the files");
 
         let reseeded = sample.with(&format!("seed = {}", sample.number("seed") + 1));
-        assert!(once != files(&reseeded, 1), "the seed changes nothing");
+        assert!(baseline != files(&reseeded, 1), "the seed changes nothing");
     });
 }

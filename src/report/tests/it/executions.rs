@@ -6,7 +6,7 @@ use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use edgelag_experiment as experiment;
-use edgelag_report::{Bundle, Extent};
+use edgelag_report::{Bundle, Verbosity};
 use edgelag_scenario::Scenario;
 use edgelag_sim::Execution;
 use edgelag_test_support::generator::Scenarios;
@@ -20,13 +20,13 @@ struct Output {
 }
 
 fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Output {
-    let outcomes = experiment::run(&scenario.cases, threads, execution, &|_| true)
-        .unwrap_or_else(|why| panic!("{why}"));
-    let results = experiment::Results::new(&outcomes);
+    let trials = experiment::run(&scenario.cases, threads, execution, &|_| true)
+        .unwrap_or_else(|error| panic!("{error}"));
+    let results = experiment::ExperimentResults::new(&trials);
     let bundle = Bundle::new(scenario, &results);
 
     let mut manifest = bundle.description(&scenario.cases);
-    manifest["summary"] = serde_json::json!(bundle.summary(&bundle.decision(), Extent::Usual));
+    manifest["summary"] = serde_json::json!(bundle.summary(&bundle.decision(), Verbosity::Normal));
     for case in manifest["cases"].as_array_mut().expect("there are cases") {
         assert_eq!(case["execution"], execution.name());
         case.as_object_mut()
@@ -34,7 +34,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Output {
             .remove("execution");
     }
 
-    let events = outcomes[0].trials.iter().map(|trial| trial.events).sum();
+    let events = trials[0].trials.iter().map(|trial| trial.events).sum();
     Output {
         files: bundle.report().tables(),
         manifest,
@@ -43,17 +43,17 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Output {
 }
 
 #[track_caller]
-fn assert_same(first: &Output, second: &Output, what: &str) {
-    assert_eq!(first.manifest, second.manifest, "{what}");
+fn assert_same(first: &Output, second: &Output, context: &str) {
+    assert_eq!(first.manifest, second.manifest, "{context}");
     for ((name, bytes), (_, other_bytes)) in first.files.iter().zip(&second.files) {
-        assert!(bytes == other_bytes, "{name} differs: {what}");
+        assert!(bytes == other_bytes, "{name} differs: {context}");
     }
 }
 
 /// Each of two crowds needs about 24 of the 44 servers. Only together they make requests wait,
 /// which separate threads for their keys would miss.
 #[test]
-fn all_keys_share_the_servers() {
+fn keys_contend_for_shared_servers() {
     let text = indoc! {r#"
         trials = 1
         duration = "100s"
@@ -69,8 +69,8 @@ fn all_keys_share_the_servers() {
 
     let scenario = load(text);
     assert_same(
-        &run(&scenario, Execution::General, 1),
-        &run(&scenario, Execution::Direct, 2),
+        &run(&scenario, Execution::Sequential, 1),
+        &run(&scenario, Execution::Partitioned, 2),
         text,
     );
 }
@@ -79,7 +79,7 @@ fn all_keys_share_the_servers() {
 /// reads.
 #[test]
 #[ignore = "slow"]
-fn executions_agree_on_operations_of_one_instant() {
+fn executions_agree_on_simultaneous_operations() {
     for seed in 1..=8 {
         let text = formatdoc! {r#"
             trials = 1
@@ -101,21 +101,25 @@ fn executions_agree_on_operations_of_one_instant() {
         "#};
 
         let scenario = load(&text);
-        let general = run(&scenario, Execution::General, 1);
-        assert_same(&general, &run(&scenario, Execution::Direct, 1), &text);
+        let sequential = run(&scenario, Execution::Sequential, 1);
+        assert_same(
+            &sequential,
+            &run(&scenario, Execution::Partitioned, 1),
+            &text,
+        );
     }
 }
 
 /// Every operation gets the same response at the same time, and all counts are equal.
 #[test]
 #[ignore = "slow"]
-fn both_executions_give_the_same_bytes() {
+fn executions_produce_identical_output() {
     let mut events = 0;
     Scenarios::simultaneous_events().check(400, |sample| {
-        let general = run(sample.scenario(), Execution::General, 1);
-        let direct = run(sample.scenario(), Execution::Direct, 1);
-        assert_same(&general, &direct, "general and direct execution");
-        events += general.events;
+        let sequential = run(sample.scenario(), Execution::Sequential, 1);
+        let partitioned = run(sample.scenario(), Execution::Partitioned, 1);
+        assert_same(&sequential, &partitioned, "general and direct execution");
+        events += sequential.events;
     });
     assert!(events > 1_000_000, "{events} events are too few");
 }
@@ -123,12 +127,12 @@ fn both_executions_give_the_same_bytes() {
 /// One trial on two threads, which divide the locations.
 #[test]
 #[ignore = "slow"]
-fn results_do_not_depend_on_threads_within_a_trial() {
+fn intra_trial_parallelism_preserves_results() {
     Scenarios::simultaneous_events()
         .trials(1..=1)
         .check(60, |sample| {
-            let alone = run(sample.scenario(), Execution::Direct, 1);
-            let parallel = run(sample.scenario(), Execution::Direct, 2);
-            assert_same(&alone, &parallel, "one and two threads");
+            let single_threaded = run(sample.scenario(), Execution::Partitioned, 1);
+            let parallel = run(sample.scenario(), Execution::Partitioned, 2);
+            assert_same(&single_threaded, &parallel, "one and two threads");
         });
 }

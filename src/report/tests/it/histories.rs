@@ -10,7 +10,7 @@ use indoc::formatdoc;
 use edgelag_model::case::Case;
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_sim::{Execution, record_trial, run_trial};
-use edgelag_test_support::generator::part::{Part, fields, maybe, one_of, set};
+use edgelag_test_support::generator::part::{SettingsStrategy, fields, maybe, one_of, set};
 use edgelag_test_support::generator::policy::Reads;
 use edgelag_test_support::generator::{
     ALL_OPERATIONS, Context, Feature, READS_AND_WRITES, Scenarios, policy,
@@ -70,7 +70,7 @@ fn with_caches_and_failures() -> Scenarios {
 
 /// Nothing; or requests that time out, so that the result of some writes is unknown; or a replica
 /// that is down for a while.
-fn failure(context: &Context) -> Part {
+fn failure(context: &Context) -> SettingsStrategy {
     let replica = context.replicas[0];
     let outage = format!("what.replica-down.at = '{replica}', start = '4s', for = '3s'");
     let failure = one_of([
@@ -84,13 +84,13 @@ fn failure(context: &Context) -> Part {
 /// verdict on each operation matches the definitions exactly.
 #[test]
 #[ignore = "slow"]
-fn the_program_agrees_with_a_naive_checker_on_every_operation() {
-    let mut stale = 0;
-    let mut unknown = 0;
+fn oracle_matches_naive_checker_on_every_operation() {
+    let mut stale_reads = 0;
+    let mut indeterminate_writes = 0;
     let mut violations = [0; GUARANTEES.len()];
     with_caches_and_failures().check(240, |sample| {
         let [returns, commits] = histories(sample.case());
-        unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
+        indeterminate_writes += returns.iter().filter(|op| op.end == u64::MAX).count();
 
         for (op, violated) in returns.iter().zip(violated(&returns)) {
             assert_eq!(op.reported.violated, violated, "{op:?}");
@@ -99,33 +99,39 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
             }
         }
 
-        for (at, op) in commits.iter().enumerate().filter(|(_, op)| !op.writes) {
-            let (behind, overdue) = missed(&commits, at);
-            assert_eq!(op.reported.missed_versions, behind.to_string(), "{op:?}");
-            assert_eq!(op.reported.overdue_nanos, overdue.to_string(), "{op:?}");
-            stale += usize::from(behind > 0);
+        for (index, op) in commits.iter().enumerate().filter(|(_, op)| !op.is_write) {
+            let (missed_versions, stale_by) = missed(&commits, index);
+            assert_eq!(
+                op.reported.missed_versions,
+                missed_versions.to_string(),
+                "{op:?}"
+            );
+            assert_eq!(op.reported.stale_by_nanos, stale_by.to_string(), "{op:?}");
+            stale_reads += usize::from(missed_versions > 0);
         }
     });
 
     assert!(
-        stale > 5_000 && unknown > 100 && violations.iter().all(|&count| count > 100),
-        "too few: {stale} stale reads, {unknown} unknown results, {violations:?} violations"
+        stale_reads > 5_000
+            && indeterminate_writes > 100
+            && violations.iter().all(|&count| count > 100),
+        "too few: {stale_reads} stale reads, {indeterminate_writes} unknown results, {violations:?} violations"
     );
 }
 
 #[test]
 #[ignore = "slow"]
-fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
-    assert_naive_verdicts(336);
+fn all_policies_match_naive_checker_under_faults() {
+    assert_matches_naive_checker(336);
 }
 
 #[test]
 #[ignore = "slow"]
-fn five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
-    assert_naive_verdicts(560);
+fn five_hundred_trials_match_naive_checker() {
+    assert_matches_naive_checker(560);
 }
 
-fn assert_naive_verdicts(cases: usize) {
+fn assert_matches_naive_checker(cases: usize) {
     // The naive checker is slow on long histories, and a warm-up would be part of them.
     let scenarios = with_users()
         .replace("start", "cold")
@@ -166,13 +172,13 @@ fn assert_naive_verdicts(cases: usize) {
     });
 
     // Each guarantee is violated in some trials, and holds in others.
-    let usual = cases * 5 / 112..cases * 100 / 112;
+    let expected_range = cases * 5 / 112..cases * 100 / 112;
     assert!(
-        usual.contains(&not_linearizable),
+        expected_range.contains(&not_linearizable),
         "{not_linearizable} of {cases}"
     );
     assert!(
-        counts.iter().all(|count| usual.contains(count)),
+        counts.iter().all(|count| expected_range.contains(count)),
         "{counts:?} of {cases}"
     );
 }
@@ -189,7 +195,7 @@ fn histories_are_sorted() {
         }
 
         for (returned, committed) in returns.iter().zip(&commits) {
-            if returned.writes {
+            if returned.is_write {
                 assert!(
                     returned.end >= committed.end,
                     "a write returns after its commit"
@@ -204,12 +210,12 @@ fn histories_are_sorted() {
 /// Recording a trial does not change any of its counts.
 #[test]
 #[ignore = "slow"]
-fn recording_does_not_change_a_trial() {
+fn recording_does_not_affect_results() {
     let with_sessions = with_caches_and_failures();
     let without_sessions = with_caches_and_failures().never(Feature::Sessions);
     for scenarios in [with_sessions, without_sessions] {
         scenarios.check(100, |sample| {
-            let unrecorded = run_trial(sample.case(), 0, Execution::General, 1, &|_| true)
+            let unrecorded = run_trial(sample.case(), 0, Execution::Sequential, 1, &|_| true)
                 .expect("nothing is interrupted");
             let (recorded, _) = record_trial(sample.case(), 0).expect("nothing waits");
             assert!(
@@ -223,7 +229,7 @@ fn recording_does_not_change_a_trial() {
 /// With one replica and no cache, all clients see the replica's order of operations.
 #[test]
 #[ignore = "slow"]
-fn a_single_replica_is_linearizable() {
+fn single_replica_is_linearizable() {
     let scenarios = with_users()
         .replicas(1..=1)
         .policies(&[policy::quorum])
@@ -243,13 +249,13 @@ fn a_single_replica_is_linearizable() {
 /// Without read repair, one read may see a write in progress and the next one may not.
 #[test]
 #[ignore = "slow"]
-fn a_strict_quorum_is_never_stale_and_not_linearizable() {
-    let any = with_users()
+fn strict_quorum_is_fresh_but_not_linearizable() {
+    let strict_quorums = with_users()
         .replicas(2..=5)
         .policies(&[|context| policy::minimal_quorum(context, 1)])
         .mixes(NO_DELETES);
     // Here users often read a key twice while a write of it is in progress.
-    let slow_writes = any
+    let slow_writes = strict_quorums
         .clone()
         .mixes(&["read = 0.9, write = 0.1"])
         .replace(
@@ -261,35 +267,35 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
         .with(set("namespace.kv.replication.quorum.reads_to", "random"));
 
     let mut not_linearizable = 0;
-    let mut regressed = 0;
-    for (scenarios, cases) in [(any, 100), (slow_writes, 30)] {
+    let mut non_monotonic_reads = 0;
+    for (scenarios, cases) in [(strict_quorums, 100), (slow_writes, 30)] {
         scenarios.check(cases, |sample| {
             let [returns, commits] = histories(sample.case());
-            for (at, read) in commits.iter().enumerate().filter(|(_, op)| !op.writes) {
-                let (behind, _) = missed(&commits, at);
-                assert_eq!(behind, 0, "{read:?}");
+            for (index, read) in commits.iter().enumerate().filter(|(_, op)| !op.is_write) {
+                let (missed_versions, _) = missed(&commits, index);
+                assert_eq!(missed_versions, 0, "{read:?}");
             }
 
             for op in &returns {
                 let violated = &op.reported.violated;
                 assert!(!violated.contains("read_your_writes"), "{op:?}");
-                regressed += usize::from(violated.contains("monotonic_reads"));
+                non_monotonic_reads += usize::from(violated.contains("monotonic_reads"));
             }
             not_linearizable += usize::from(!is_linearizable(&returns));
         });
     }
 
     assert!(
-        not_linearizable > 0 && regressed > 0,
-        "{not_linearizable} are not linearizable, {regressed} reads went back"
+        not_linearizable > 0 && non_monotonic_reads > 0,
+        "{not_linearizable} are not linearizable, {non_monotonic_reads} reads went back"
     );
 }
 
 /// Asserts that a binomial count lies within five standard deviations of its mean.
 #[track_caller]
-fn assert_share(count: u32, all: u32, share: f64) {
-    let expected = f64::from(all) * share;
-    let sigma = (expected * (1.0 - share)).sqrt();
+fn assert_binomial(count: u32, total: u32, probability: f64) {
+    let expected = f64::from(total) * probability;
+    let sigma = (expected * (1.0 - probability)).sqrt();
     assert!(
         (f64::from(count) - expected).abs() < 5.0 * sigma,
         "{count} for {expected}"
@@ -300,7 +306,7 @@ fn assert_share(count: u32, all: u32, share: f64) {
 /// return are found at each other location in one of ten operations. Users who stay there are
 /// equally likely at all locations. Each user has the same share of operations.
 #[test]
-fn users_move_with_the_configured_probability() {
+fn users_move_with_configured_probability() {
     for sticky in [true, false] {
         let case = case(&formatdoc! {r#"
             trials = 1
@@ -319,28 +325,29 @@ fn users_move_with_the_configured_probability() {
         "#});
 
         let history = first_history(&case);
-        let mut at = BTreeMap::new();
-        let mut of_user = BTreeMap::new();
+        let mut last_locations = BTreeMap::new();
+        let mut ops_per_user = BTreeMap::new();
         let mut moves = [0u32; 3];
         for record in &history.records {
-            let was = if sticky {
-                at.insert(record.client, record.location)
+            let origin = if sticky {
+                last_locations
+                    .insert(record.client, record.location)
                     .unwrap_or(record.client.home)
             } else {
                 record.client.home
             };
-            moves[(record.location.index() + 3 - was.index()) % 3] += 1;
-            *of_user.entry(record.client).or_insert(0u32) += 1;
+            moves[(record.location.index() + 3 - origin.index()) % 3] += 1;
+            *ops_per_user.entry(record.client).or_insert(0u32) += 1;
         }
 
-        let all: u32 = moves.iter().sum();
-        assert_share(moves[0], all, 0.8);
-        assert_share(moves[1], all, 0.1);
-        assert_share(moves[2], all, 0.1);
+        let total: u32 = moves.iter().sum();
+        assert_binomial(moves[0], total, 0.8);
+        assert_binomial(moves[1], total, 0.1);
+        assert_binomial(moves[2], total, 0.1);
 
-        assert_eq!(of_user.len(), 12);
-        for count in of_user.into_values() {
-            assert_share(count, all, 1.0 / 12.0);
+        assert_eq!(ops_per_user.len(), 12);
+        for count in ops_per_user.into_values() {
+            assert_binomial(count, total, 1.0 / 12.0);
         }
     }
 }

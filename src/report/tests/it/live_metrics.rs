@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 
-use edgelag_experiment::{self as experiment, CaseTrials, Row, Summary, TrialId};
+use edgelag_experiment::{self as experiment, CaseTrials, Summary, SummaryRow, TrialId};
 use edgelag_report::live_metrics;
 use edgelag_scenario::Scenario;
 use edgelag_sim::Execution;
@@ -10,26 +10,29 @@ use edgelag_test_support::lab::{self, all_rows};
 use edgelag_test_support::scenario_text::SMALL;
 
 /// Runs a scenario and records the estimates after each trial.
-fn seen<T: Send>(
+fn run_and_observe<T: Send>(
     scenario: &Scenario,
     threads: usize,
-    look: impl Fn(&[CaseTrials]) -> T + Sync,
+    observe: impl Fn(&[CaseTrials]) -> T + Sync,
 ) -> (Vec<T>, Vec<CaseTrials<'_>>) {
-    let looks = Mutex::new(Vec::new());
-    let plan = experiment::Plan {
+    let updates = Mutex::new(Vec::new());
+    let plan = experiment::TrialPlan {
         cases: &scenario.cases,
-        execution: Execution::Direct,
+        execution: Execution::Partitioned,
     };
-    let outcomes = Mutex::new(vec![CaseTrials::new(&scenario.cases[0], &plan)]);
-    let on_finished = |id: TrialId, observations| {
-        let mut outcomes = outcomes.lock().unwrap();
-        outcomes[id.case].add(id.trial, observations);
-        looks.lock().unwrap().push(look(&outcomes));
+    let case_trials = Mutex::new(vec![CaseTrials::new(&scenario.cases[0], &plan)]);
+    let on_finished = |id: TrialId, result| {
+        let mut case_trials = case_trials.lock().unwrap();
+        case_trials[id.case].insert(id.trial, result);
+        updates.lock().unwrap().push(observe(&case_trials));
     };
 
-    let trials: Vec<TrialId> = plan.jobs().collect();
-    experiment::each_trial(&plan, &trials, threads, &|_| true, &on_finished).unwrap();
-    (looks.into_inner().unwrap(), outcomes.into_inner().unwrap())
+    let trial_ids: Vec<TrialId> = plan.first_round().collect();
+    experiment::for_each_trial(&plan, &trial_ids, threads, &|_| true, &on_finished).unwrap();
+    (
+        updates.into_inner().unwrap(),
+        case_trials.into_inner().unwrap(),
+    )
 }
 
 /// What is known after a trial.
@@ -42,11 +45,11 @@ struct Update {
 #[test]
 fn estimates_are_updated_after_each_trial() {
     let scenario = lab::load_with(SMALL, &[r#"namespace.kv.cache.edge.ttl="3s""#.to_owned()]);
-    let look = |outcomes: &[CaseTrials]| Update {
-        trials: outcomes[0].numbers.clone(),
-        summary: experiment::summarize_overall(outcomes),
+    let observe = |case_trials: &[CaseTrials]| Update {
+        trials: case_trials[0].numbers.clone(),
+        summary: experiment::summarize_overall(case_trials),
     };
-    let (updates, outcomes) = seen(&scenario, 2, look);
+    let (updates, case_trials) = run_and_observe(&scenario, 2, observe);
 
     assert_eq!(updates.len(), 4);
     for (done, update) in (1..).zip(&updates) {
@@ -54,18 +57,18 @@ fn estimates_are_updated_after_each_trial() {
         assert!(update.trials.is_sorted());
     }
 
-    let mut all = all_rows(&outcomes);
-    all.retain(Row::is_overall);
-    assert_eq!(updates[3].summary.cases()[0].rows(), all);
+    let mut overall_rows = all_rows(&case_trials);
+    overall_rows.retain(SummaryRow::is_overall);
+    assert_eq!(updates[3].summary.cases()[0].rows(), overall_rows);
 }
 
 /// Intervals are shown from the second trial on. On one thread, because their form depends on which
 /// trials finish first.
 #[test]
-fn the_table_during_a_run_has_intervals_and_fits() {
+fn live_table_shows_intervals_within_line_limit() {
     let scenario = lab::load(SMALL);
-    let (tables, _) = seen(&scenario, 1, |outcomes: &[CaseTrials]| {
-        live_metrics(outcomes, 3)
+    let (tables, _) = run_and_observe(&scenario, 1, |case_trials: &[CaseTrials]| {
+        live_metrics(case_trials, 3)
     });
     assert!(
         tables.iter().all(|table| table.lines().count() == 3),

@@ -29,37 +29,48 @@ pub(crate) fn round_trip(case: &Case, legs: [Leg; 2], from: &str, to: &str) -> f
 }
 
 fn location(case: &Case, name: &str) -> LocationIx {
-    let position = case.locations.iter().position(|known| known.name == name);
+    let position = case
+        .locations
+        .iter()
+        .position(|location| location.name == name);
     LocationIx::from_position(position.expect("it is there"))
 }
 
 /// The steps of curves of single locations: five per decade from one microsecond on.
-fn is_step(seconds: f64) -> bool {
+fn is_bucket_boundary(seconds: f64) -> bool {
     (0..70).any(|step| LogHistogram::upper_bound(step).as_secs_f64() == seconds)
 }
 
 /// The value at `here` of a step curve with the columns `at` and `value`; 0 before its first point.
-fn share_at(points: &[&Row], at: &str, value: &str, here: f64) -> f64 {
+fn fraction_at(points: &[&Row], x_column: &str, y_column: &str, x: f64) -> f64 {
     let last = points
         .iter()
-        .rfind(|row| row.number(at) <= here * (1.0 + 1e-6));
-    last.map_or(0.0, |row| row.number(value))
+        .rfind(|row| row.number(x_column) <= x * (1.0 + 1e-6));
+    last.map_or(0.0, |row| row.number(y_column))
 }
 
 /// Shares of locations have six digits.
 #[track_caller]
-fn assert_adds_up(of_locations: f64, whole: f64, n: f64, what: &str) {
+fn assert_adds_up(location_sum: f64, total: f64, n: f64, context: &str) {
     assert!(
-        (of_locations - whole).abs() <= 2e-6 * n + 1e-6,
-        "{what}: {of_locations} for {whole} of {n}"
+        (location_sum - total).abs() <= 2e-6 * n + 1e-6,
+        "{context}: {location_sum} for {total} of {n}"
     );
 }
 
 /// Compares the distributions at single locations with the total, at the steps of both.
-fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> usize {
+fn assert_distributions_add_up(
+    rows: &[Row],
+    key_columns: &[&str],
+    x_column: &str,
+    y_column: &str,
+) -> usize {
     let mut by_key: BTreeMap<Vec<String>, BTreeMap<String, Vec<&Row>>> = BTreeMap::new();
     for row in rows {
-        let key = keys.iter().map(|key| row.text(key).to_owned()).collect();
+        let key = key_columns
+            .iter()
+            .map(|key| row.text(key).to_owned())
+            .collect();
         by_key
             .entry(key)
             .or_default()
@@ -68,40 +79,43 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> u
             .push(row);
     }
 
-    let mut tried = 0;
+    let mut comparisons = 0;
     for (key, mut by_location) in by_key {
-        let all = by_location
+        let overall_rows = by_location
             .remove("*")
             .expect("there are rows of all locations");
-        for row in all.into_iter().filter(|row| is_step(row.number(at))) {
-            let here = row.number(at);
+        for row in overall_rows
+            .into_iter()
+            .filter(|row| is_bucket_boundary(row.number(x_column)))
+        {
+            let x = row.number(x_column);
             let mut sum = 0.0;
             let mut n = 0.0;
             for points in by_location.values() {
                 let count = points[0].number("n");
-                sum += share_at(points, at, value, here) * count;
+                sum += fraction_at(points, x_column, y_column, x) * count;
                 n += count;
             }
             assert_eq!(n, row.number("n"), "{key:?}");
-            assert_adds_up(sum, row.number(value) * n, n, &format!("{key:?} at {here}"));
-            tried += 1;
+            assert_adds_up(sum, row.number(y_column) * n, n, &format!("{key:?} at {x}"));
+            comparisons += 1;
         }
     }
 
-    tried
+    comparisons
 }
 
 /// Covers stale reads by cause and by time overdue, reads and probes by age, reads and latencies
 /// over time, propagated writes, and operations.
 #[test]
 #[ignore = "slow"]
-fn locations_add_up_to_the_total() {
+fn locations_sum_to_total() {
     let mut stale = 0.0;
-    let mut tried_overdue = 0;
-    let mut tried_behind = 0;
-    let mut tried_spread = 0;
-    let mut tried_visibility = 0;
-    let mut tried_timelines = 0;
+    let mut stale_by_checks = 0;
+    let mut version_lag_checks = 0;
+    let mut propagation_checks = 0;
+    let mut visibility_checks = 0;
+    let mut timeline_checks = 0;
     Scenarios::simultaneous_events().check(400, |sample| {
         let tables = Tables::new(&sample.text());
         for (cause, sums) in tables.sums("causes.csv", "cause", |row| row.number("stale_reads")) {
@@ -109,60 +123,65 @@ fn locations_add_up_to_the_total() {
             stale += sums.total;
         }
 
-        let overdue = tables.rows("staleness.csv", "measure", "stale_by_s");
-        tried_overdue +=
-            distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads");
+        let stale_by_rows = tables.rows("staleness.csv", "measure", "stale_by_s");
+        stale_by_checks += assert_distributions_add_up(
+            &stale_by_rows,
+            &["namespace"],
+            "at_most",
+            "share_of_reads",
+        );
 
-        let behind = tables.rows("staleness.csv", "at_most", "0");
-        tried_behind += distributions_add_up(
-            &behind,
+        let version_lag_rows = tables.rows("staleness.csv", "at_most", "0");
+        version_lag_checks += assert_distributions_add_up(
+            &version_lag_rows,
             &["namespace", "measure"],
             "at_most",
             "share_of_reads",
         );
 
-        let spread = tables.rows("visibility.csv", "source", "locations");
-        tried_spread += distributions_add_up(&spread, &["namespace"], "t_s", "p_fresh");
+        let propagation_rows = tables.rows("visibility.csv", "source", "locations");
+        propagation_checks +=
+            assert_distributions_add_up(&propagation_rows, &["namespace"], "t_s", "p_fresh");
 
-        tried_visibility += visibility_adds_up(&tables);
-        tried_timelines += timelines_add_up(&tables);
+        visibility_checks += assert_visibility_adds_up(&tables);
+        timeline_checks += assert_timelines_add_up(&tables);
     });
 
     assert!(stale > 10_000.0, "{stale} stale reads");
-    assert!(tried_overdue > 100, "{tried_overdue}");
-    assert!(tried_behind > 100, "{tried_behind}");
-    assert!(tried_spread > 100, "{tried_spread}");
-    assert!(tried_visibility > 100, "{tried_visibility}");
-    assert!(tried_timelines > 100, "{tried_timelines}");
+    assert!(stale_by_checks > 100, "{stale_by_checks}");
+    assert!(version_lag_checks > 100, "{version_lag_checks}");
+    assert!(propagation_checks > 100, "{propagation_checks}");
+    assert!(visibility_checks > 100, "{visibility_checks}");
+    assert!(timeline_checks > 100, "{timeline_checks}");
 }
 
 /// Returns the number of comparisons.
-fn visibility_adds_up(tables: &Tables) -> usize {
+fn assert_visibility_adds_up(tables: &Tables) -> usize {
     let counts = tables.sums("visibility.csv", "source", |row| row.number("n"));
     let fresh_counts = tables.sums("visibility.csv", "source", |row| {
         row.number("p_fresh") * row.number("n")
     });
 
-    let mut tried = 0;
+    let mut comparisons = 0;
     for (source, count) in counts {
         if source == "reads" || source == "probe" {
             let fresh = &fresh_counts[&source];
             assert_eq!(count.total, count.locations, "{source}");
             assert_adds_up(fresh.locations, fresh.total, count.total, &source);
-            tried += 1;
+            comparisons += 1;
         }
     }
-    tried
+    comparisons
 }
 
 /// Returns the number of comparisons.
-fn timelines_add_up(tables: &Tables) -> usize {
+fn assert_timelines_add_up(tables: &Tables) -> usize {
     let counts = tables.sums("timeline.csv", "metric", |row| row.number("n"));
     let sums = tables.sums("timeline.csv", "metric", |row| {
         row.number("value") * row.number("n")
     });
 
-    let mut tried = 0;
+    let mut comparisons = 0;
     for (metric, count) in counts {
         if ["stale_rate", "hit_ratio", "read_latency_mean"].contains(&metric.as_str()) {
             let sum = &sums[&metric];
@@ -171,48 +190,50 @@ fn timelines_add_up(tables: &Tables) -> usize {
                 (sum.locations / sum.total - 1.0).abs() < 1e-5 || sum.total == sum.locations,
                 "{metric}"
             );
-            tried += 1;
+            comparisons += 1;
         }
     }
 
-    tried
+    comparisons
 }
 
 /// The writes among which `why` looks for a typical stale read: at no location does one of them
 /// take longer than the longest recorded time.
 #[test]
 #[ignore = "slow"]
-fn sampled_writes_are_included_in_the_counts() {
-    let mut checked = 0;
+fn visibility_curves_include_sampled_writes() {
+    let mut comparisons = 0;
     Scenarios::simultaneous_events().check(60, |sample| {
         let text = sample.text();
         let curves = Tables::for_whole_trials(&text).rows("visibility.csv", "source", "locations");
         let case = &sample.scenario().cases[0];
 
-        for (namespace, tally) in case.namespaces.iter().zip(&trials(&text)[0].namespaces) {
-            for write in tally.spread.by_time_taken() {
+        for (namespace, counters) in case.namespaces.iter().zip(&trials(&text)[0].namespaces) {
+            for write in counters.spread.by_propagation_time() {
                 assert!(write.committed >= write.began);
 
-                for (&reader, since) in namespace.visibility.readers.iter().zip(&write.since) {
+                for (&reader, visible_at) in namespace.visibility.readers.iter().zip(&write.since) {
                     let last_point = curves.iter().rfind(|point| {
                         point.text("namespace") == namespace.name
                             && point.text("location") == case.locations[reader].name
                     });
                     let longest = last_point.expect("it is counted there").number("t_s");
-                    assert!(since.since(write.committed).as_secs_f64() <= longest * 1.001 + 1e-6);
-                    checked += 1;
+                    assert!(
+                        visible_at.since(write.committed).as_secs_f64() <= longest * 1.001 + 1e-6
+                    );
+                    comparisons += 1;
                 }
             }
         }
     });
-    assert!(checked > 100, "{checked} times");
+    assert!(comparisons > 100, "{comparisons} times");
 }
 
 /// By hand: a location reads its key every second. A fetch takes 100 ms, and entries are valid for
 /// ten seconds. Fills are therefore eleven seconds apart, and the first is within 1.1 s. A write
 /// takes 50 ms to the only replica and is served when the old entry has expired.
 #[test]
-fn a_write_is_served_when_the_old_entry_has_expired() {
+fn write_becomes_visible_when_old_entry_expires() {
     let text = scenario()
         .top_level("start = 'cold'")
         .seed(5)
@@ -229,7 +250,7 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
     let text = text.text();
     let case = &load(&text).cases[0];
     let trials = trials(&text);
-    let writes = trials[0].namespaces[0].spread.by_time_taken();
+    let writes = trials[0].namespaces[0].spread.by_propagation_time();
 
     let mut longest = 0.0_f64;
     for write in writes {
@@ -237,14 +258,14 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
         assert_eq!(write.since.len(), 2, "two places have readers");
         assert!((write.committed.since(write.began).as_secs_f64() - 0.05).abs() < 1e-6);
 
-        for &since in &write.since {
+        for &visible_at in &write.since {
             // The phase of this location's client within each second.
-            let phase = (since.since(Time::ZERO).as_secs_f64() - 10.1) % 11.0;
+            let phase = (visible_at.since(Time::ZERO).as_secs_f64() - 10.1) % 11.0;
             assert!(
-                since == write.committed || (0.0..1.0).contains(&phase),
+                visible_at == write.committed || (0.0..1.0).contains(&phase),
                 "{phase} s"
             );
-            longest = longest.max(since.since(write.committed).as_secs_f64());
+            longest = longest.max(visible_at.since(write.committed).as_secs_f64());
         }
     }
 
@@ -253,10 +274,16 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
         "of 32 writes one is made soon after a fill: {longest} s"
     );
 
-    let followed = Tables::new(&text).rows("visibility.csv", "source", "locations");
-    assert!(followed.iter().any(|row| row.text("location") == "b"));
+    let propagation_rows = Tables::new(&text).rows("visibility.csv", "source", "locations");
     assert!(
-        followed.iter().all(|row| row.text("location") != "hub"),
+        propagation_rows
+            .iter()
+            .any(|row| row.text("location") == "b")
+    );
+    assert!(
+        propagation_rows
+            .iter()
+            .all(|row| row.text("location") != "hub"),
         "there are no readers"
     );
 }
@@ -294,7 +321,7 @@ mix.write = 1
 /// By hand: London and the location in Chad use the upper tier in Frankfurt, Tokyo the one in
 /// Singapore.
 #[test]
-fn readers_use_the_nearest_upper_tier() {
+fn readers_use_nearest_upper_tier() {
     let case = &load(TIERS).cases[0];
     let upper = case.namespaces[0].upper.as_ref().unwrap();
 
@@ -305,7 +332,7 @@ fn readers_use_the_nearest_upper_tier() {
 }
 
 #[test]
-fn outages_are_listed_and_tables_without_rows_are_not_written() {
+fn faults_table_lists_outages_and_is_omitted_when_empty() {
     let outage =
         "[fault.outage]\nwhat.replica-down.at = \"nowhere\"\nstart = \"2s\"\nfor = \"3500ms\"\n";
     let without_outage = Tables::new(&TIERS.replace(outage, ""));
@@ -325,7 +352,7 @@ fn outages_are_listed_and_tables_without_rows_are_not_written() {
 /// The model of the guide, page Network: 0.75 ms + 2.05 ms per 100 km up to 1,000 km, in Europe
 /// along the great circle. The test calculates distances by the spherical law of cosines.
 #[test]
-fn links_have_the_delay_of_the_geographic_model() {
+fn link_delay_matches_geographic_model() {
     let case = &load(TIERS).cases[0];
     let london = case.locations[location(case, "LHR")].coordinates.unwrap();
     let frankfurt = case.locations[location(case, "FRA")].coordinates.unwrap();
@@ -347,7 +374,7 @@ fn links_have_the_delay_of_the_geographic_model() {
 
 /// Legs with separate delays: 10 ms there and 30 ms back.
 #[test]
-fn links_have_the_delays_of_their_legs() {
+fn round_trip_sums_leg_delays() {
     let legs = indoc! {"
         network.legs.request.constant = '10ms'
         network.legs.response.constant = '30ms'
@@ -371,7 +398,7 @@ fn mean_latency(text: &str, matrix: &str) -> f64 {
 /// Frankfurt; half of each is one way. By measurements there, Paris is nearer to London than
 /// Frankfurt, but not by the full round trip (4 + 20 ms).
 #[test]
-fn links_of_an_asymmetric_matrix_match_read_latencies() {
+fn read_latency_matches_asymmetric_matrix() {
     let text = r#"
         trials = 1
         duration = "20s"
@@ -406,7 +433,7 @@ fn links_of_an_asymmetric_matrix_match_read_latencies() {
 /// first row and column; half of it, with decimal commas; with a pair in each row and percentiles;
 /// with times in one direction.
 #[test]
-fn published_matrices_are_read() {
+fn parses_published_matrix_formats() {
     let text = r#"
         trials = 1
         duration = "20s"

@@ -9,8 +9,8 @@
 mod charts;
 mod equal_tables;
 mod executions;
+mod fractions;
 mod histories;
 mod live_metrics;
 mod locations;
 mod percentiles;
-mod shares;

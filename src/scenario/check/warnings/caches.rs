@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 
 use edgelag_base::{Duration, KeyId, LocationIx, Time, Version};
-use edgelag_model::cache::{Rules, TierSpec};
-use edgelag_model::case::{Case, Namespace, Population, UpperTier};
+use edgelag_model::cache::{TierRules, TierSpec};
+use edgelag_model::case::{Case, ClientGroup, Namespace, UpperTier};
 use edgelag_model::network::{Leg, MeanDelays};
-use edgelag_model::replication::{ExchangeKind, Route};
+use edgelag_model::replication::{ReplicaOpKind, Route};
 use edgelag_plan::offered_load::{FULL_LOAD, mean_read_seconds, replicas_on_route};
 
 use super::key_in;
@@ -23,23 +23,23 @@ pub(crate) fn unshared_fetches(case: &Case) -> Vec<Warning> {
     let delays = MeanDelays::new(&case.network, case.simulated_span());
 
     let mut warnings = Vec::new();
-    for clients in &case.populations {
+    for clients in &case.client_groups {
         let namespace = &case.namespaces[clients.namespace];
-        let Some(first) = namespace.first_rules() else {
+        let Some(first_rules) = namespace.first_tier_spec() else {
             continue;
         };
 
-        let reads = CachedReads {
+        let estimator = FetchLoadEstimator {
             case,
             delays: &delays,
             clients,
             namespace,
-            first,
+            first_rules,
         };
-        if let Some(warning) = reads.overload_warning(FetchingTier::First) {
+        if let Some(warning) = estimator.overload_warning(FetchingTier::First) {
             warnings.push(warning);
         } else if let Some(upper) = &namespace.upper {
-            warnings.extend(reads.overload_warning(FetchingTier::Upper(upper)));
+            warnings.extend(estimator.overload_warning(FetchingTier::Upper(upper)));
         }
     }
     warnings
@@ -54,12 +54,12 @@ enum FetchingTier<'c> {
 
 /// The reads of one population, with everything that is needed to estimate the fetches that they
 /// cause.
-struct CachedReads<'c> {
+struct FetchLoadEstimator<'c> {
     case: &'c Case,
     delays: &'c MeanDelays<'c>,
-    clients: &'c Population,
+    clients: &'c ClientGroup,
     namespace: &'c Namespace,
-    first: &'c TierSpec,
+    first_rules: &'c TierSpec,
 }
 
 /// The queue of reads that wait at one sub-cache to fetch the same key.
@@ -75,20 +75,20 @@ impl FetchQueue {
     }
 }
 
-impl<'c> CachedReads<'c> {
+impl<'c> FetchLoadEstimator<'c> {
     /// The warning if the busiest cache of a tier cannot keep up with the reads of one key.
     fn overload_warning(&self, tier: FetchingTier<'c>) -> Option<Warning> {
         let (tier_name, rules) = match tier {
-            FetchingTier::First => (self.namespace.first_tier().name(), self.first),
+            FetchingTier::First => (self.namespace.first_tier().name(), self.first_rules),
             FetchingTier::Upper(upper) => ("upper", &upper.rules),
         };
-        let unstored = hottest_unstored_key(rules, self.namespace)?;
+        let hot_key = hottest_uncacheable_key(rules, self.namespace)?;
         if !rules.coalesce {
             return None;
         }
 
         let busiest = self
-            .reads_by_cache(tier, rules, unstored.key)
+            .reads_by_cache(tier, rules, hot_key.key)
             .into_iter()
             .map(|(at, reads_per_second)| FetchQueue {
                 at,
@@ -108,7 +108,7 @@ impl<'c> CachedReads<'c> {
                  {rate:.0} reads per second take {millis:.0} ms each; set \
                  namespace.{table}.cache.{tier_name}.coalesce = false",
                 location = self.case.locations[busiest.at].name,
-                response = unstored.response,
+                response = hot_key.response,
                 rate = busiest.reads_per_second,
                 millis = busiest.seconds_per_fetch * 1e3,
                 table = quoted(name),
@@ -127,11 +127,11 @@ impl<'c> CachedReads<'c> {
             Some(keys) => &keys.popularity,
             None => self.namespace.catalog.popularity(),
         };
-        let share = popularity.share(key, Time::ZERO);
+        let key_fraction = popularity.fraction(key, Time::ZERO);
 
         let mut reads_by_cache = BTreeMap::new();
         for stream in &self.clients.streams {
-            let edge_reads = stream.reads_per_second() * share;
+            let edge_reads = stream.reads_per_second() * key_fraction;
             let (at, reads) = match tier {
                 FetchingTier::First => (stream.location, edge_reads),
                 FetchingTier::Upper(upper) => {
@@ -147,11 +147,12 @@ impl<'c> CachedReads<'c> {
     /// The misses per second of one key at an edge cache that receives `reads_per_second` for that
     /// key.
     fn edge_misses(&self, reads_per_second: f64) -> f64 {
-        if hottest_unstored_key(self.first, self.namespace).is_some() {
+        if hottest_uncacheable_key(self.first_rules, self.namespace).is_some() {
             return reads_per_second;
         }
         // After each miss, the cache answers all reads of the key for one TTL.
-        let hits_per_miss = reads_per_second * self.first.lifetimes().mean_fresh.as_secs_f64();
+        let hits_per_miss =
+            reads_per_second * self.first_rules.lifetimes().mean_fresh.as_secs_f64();
         reads_per_second / (1.0 + hits_per_miss)
     }
 
@@ -163,9 +164,9 @@ impl<'c> CachedReads<'c> {
         } = self.namespace;
 
         policy
-            .possible_routes(ExchangeKind::Read, from, placement)
+            .possible_routes(ReplicaOpKind::Read, from, placement)
             .iter()
-            .map(|possible| possible.share * self.fetch_seconds_on(possible.route, from))
+            .map(|candidate| candidate.fraction * self.fetch_seconds_on(candidate.route, from))
             .sum()
     }
 
@@ -193,29 +194,29 @@ impl<'c> CachedReads<'c> {
 }
 
 /// A key that a cache fetches again for each read.
-struct UnstoredKey {
+struct UncacheableKey {
     key: KeyId,
     /// The response that the cache cannot store, as the warning names it.
     response: &'static str,
 }
 
 /// The most popular key whose response a cache cannot store; `None` if it stores them all.
-fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<UnstoredKey> {
+fn hottest_uncacheable_key(rules: &TierSpec, namespace: &Namespace) -> Option<UncacheableKey> {
     // Only whether a version is a delete matters here, not its number.
     let value = Version::present(0);
     let not_found = Version::absent(0);
-    let absent_share = 1.0 - namespace.catalog.existing().as_f64();
+    let absent_fraction = 1.0 - namespace.catalog.existing_fraction().as_f64();
 
-    if absent_share < 1.0 && !shares_fetch(rules, value) {
-        return Some(UnstoredKey {
+    if absent_fraction < 1.0 && !can_share_fetch(rules, value) {
+        return Some(UncacheableKey {
             key: KeyId(0),
             response: "values",
         });
     }
-    if absent_share > 0.0 && !shares_fetch(rules, not_found) {
+    if absent_fraction > 0.0 && !can_share_fetch(rules, not_found) {
         // If one key in n is absent, the most popular absent key is on average the n-th key.
-        let rank = ((1.0 / absent_share) as u32).min(namespace.catalog.count() as u32);
-        return Some(UnstoredKey {
+        let rank = ((1.0 / absent_fraction) as u32).min(namespace.catalog.count() as u32);
+        return Some(UncacheableKey {
             key: KeyId(rank - 1),
             response: "\"not found\"",
         });
@@ -224,8 +225,8 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
 }
 
 /// Whether the reads that wait for a fetch can all use its response, if that is `version`.
-fn shares_fetch(rules: &TierSpec, version: Version) -> bool {
-    Rules::new(rules).may_share(version)
+fn can_share_fetch(rules: &TierSpec, version: Version) -> bool {
+    TierRules::new(rules).may_share(version)
 }
 
 /// Warns if the edge TTL is changed while the upper tier keeps a longer TTL. The edges then fetch
@@ -238,7 +239,7 @@ pub(crate) fn limiting_upper_ttls(
     changes_only_edge: impl Fn(usize, &str) -> bool,
 ) -> Vec<Warning> {
     let mut by_namespace: IndexMap<&str, Vec<TierTtls>> = IndexMap::new();
-    let mut left_by_preset = BTreeMap::new();
+    let mut preset_upper_ttls = BTreeMap::new();
     for (index, case) in cases.iter().enumerate() {
         for namespace in &case.namespaces {
             let Some(ttls) = TierTtls::new(namespace) else {
@@ -246,7 +247,7 @@ pub(crate) fn limiting_upper_ttls(
             };
             let name = namespace.name.as_str();
             if ttls.edge < ttls.upper && changes_only_edge(index, name) {
-                left_by_preset.insert(name, ttls.upper);
+                preset_upper_ttls.insert(name, ttls.upper);
             }
             by_namespace.entry(name).or_default().push(ttls);
         }
@@ -255,7 +256,7 @@ pub(crate) fn limiting_upper_ttls(
     let mut warnings = Vec::new();
     for (name, ttls) in by_namespace {
         let cache = format!("namespace.{}.cache", quoted(name));
-        let (upper_ttl, advice) = if let Some(&ttl) = left_by_preset.get(name) {
+        let (upper_ttl, advice) = if let Some(&ttl) = preset_upper_ttls.get(name) {
             (ttl, format!("shorten `{cache}.upper.ttl` too"))
         } else if let Some(ttl) = fixed_upper_ttl(&ttls) {
             let keys = format!(r#"["{cache}.edge.ttl", "{cache}.upper.ttl"]"#);

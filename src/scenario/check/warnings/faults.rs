@@ -5,7 +5,7 @@ use indexmap::IndexMap;
 use edgelag_base::geography::great_circle_km;
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Namespace};
-use edgelag_model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
+use edgelag_model::faults::{DiskState, FaultEffect, FaultSchedule, LinkImpairment};
 use edgelag_model::topology::Location;
 
 use super::key_in;
@@ -14,7 +14,7 @@ use crate::check::warnings::Warning;
 
 /// A fault counts as rare if it is expected fewer times than this in a whole run. With 3 expected
 /// occurrences, 5% of the runs (e⁻³) still have none.
-const FEW_OCCURRENCES: f64 = 3.0;
+const MIN_EXPECTED_OCCURRENCES: f64 = 3.0;
 
 /// A cloud region within this distance of a failed site is probably in the same city.
 const SAME_CITY_KM: f64 = 60.0;
@@ -35,14 +35,14 @@ fn rare_faults(case: &Case) -> Vec<Warning> {
     // With `each`, there is one fault of the same name for each location.
     let mut occurrences: IndexMap<&str, f64> = IndexMap::new();
     for fault in &case.faults {
-        if let Schedule::Drawn { rate, .. } = &fault.schedule {
+        if let FaultSchedule::Random { rate, .. } = &fault.schedule {
             *occurrences.entry(&fault.name).or_default() += rate.as_per_second() * seconds;
         }
     }
 
     let mut warnings = Vec::new();
     for (name, expected) in occurrences {
-        if expected >= FEW_OCCURRENCES {
+        if expected >= MIN_EXPECTED_OCCURRENCES {
             continue;
         }
         let count = if expected < 0.1 {
@@ -68,7 +68,7 @@ fn lost_disks_without_replicas(case: &Case) -> Vec<Warning> {
     for fault in &case.faults {
         if let FaultEffect::Site {
             at,
-            disk: Disk::Lost,
+            disk: DiskState::Lost,
             ..
         } = &fault.effect
         {
@@ -108,20 +108,20 @@ fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
             continue;
         };
 
-        let mut failed = Vec::new();
+        let mut failed_locations = Vec::new();
         let mut spared_regions = Vec::new();
         for (position, location) in case.locations.iter().enumerate() {
             if location.is_node() {
                 continue;
             }
             if at.contains(&LocationIx::from_position(position)) {
-                failed.push(location);
+                failed_locations.push(location);
             } else if is_cloud_region(location) {
                 spared_regions.push(location);
             }
         }
 
-        for down in failed {
+        for down in failed_locations {
             for up in &spared_regions {
                 if are_in_same_city(down, up) {
                     let text = format!(
@@ -156,7 +156,7 @@ fn are_in_same_city(a: &Location, b: &Location) -> bool {
 pub(crate) fn missing_repairs(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (position, namespace) in case.namespaces.iter().enumerate() {
-        if namespace.placement.count() <= 1 || !namespace.policy.keeps_gaps() {
+        if namespace.placement.count() <= 1 || !namespace.policy.stays_stale_after_faults() {
             continue;
         }
         let index = NamespaceIx::from_position(position);
@@ -202,7 +202,7 @@ fn makes_replicas_diverge(effect: &FaultEffect, index: NamespaceIx, namespace: &
 /// Warns of clients that time out in an outage before a cache would answer with an expired entry.
 pub(crate) fn impatient_clients(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
-    for clients in &case.populations {
+    for clients in &case.client_groups {
         let namespace = &case.namespaces[clients.namespace];
         let (Some(client_timeout), Some(cache_timeout)) = (clients.timeout, namespace.timeout)
         else {
@@ -210,7 +210,7 @@ pub(crate) fn impatient_clients(case: &Case) -> Vec<Warning> {
         };
 
         let serves_expired = namespace
-            .first_rules()
+            .first_tier_spec()
             .is_some_and(|rules| rules.stale_if_error > Duration::ZERO);
         if serves_expired && clients.reads_per_second() > 0.0 && client_timeout <= cache_timeout {
             warnings.push(Warning {

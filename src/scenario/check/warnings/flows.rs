@@ -13,16 +13,16 @@ use crate::text::{element_key, quoted};
 pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for flow in &case.flows {
-        let spec = &file.client[flow.steps[0].population.index()];
+        let spec = &file.client[flow.steps[0].client_group.index()];
 
-        let mut unconfirmed = spec
+        let mut unconfirmed_steps = spec
             .steps
             .value()
             .into_iter()
             .flatten()
             .enumerate()
             .filter(|(_, step)| step.get_ref().requires.value() != Some(&Requires::Nothing));
-        warnings.extend(unconfirmed.find_map(|(index, _)| {
+        warnings.extend(unconfirmed_steps.find_map(|(index, _)| {
             let key = key_in(
                 "client",
                 &flow.name,
@@ -56,22 +56,22 @@ fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
 
     let number = element_key(index);
     let subject = format!("step {number} of clients `{}`", flow.name);
-    let read = key_text(case, step);
-    let confirm = format!(
+    let read_key = describe_key(case, step);
+    let confirm_hint = format!(
         "or set client.{}.steps.{number}.requires = \"nothing\" to confirm",
         quoted(&flow.name)
     );
 
     if !is_written(case, step.key) {
-        let other = case
+        let write_step = case
             .flows
             .iter()
             .flat_map(Flow::writing_steps)
             .find(|write| write.key.origin == step.key.origin)?;
         return Some(format!(
-            "{subject} reads {read}, which nobody writes; steps write {}; give them the same \
-             `key`, {confirm}",
-            key_text(case, other)
+            "{subject} reads {read_key}, which nobody writes; steps write {}; give them the same \
+             `key`, {confirm_hint}",
+            describe_key(case, write_step)
         ));
     }
 
@@ -82,16 +82,16 @@ fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
         .iter()
         .rfind(|earlier| earlier.item_draw == step.item_draw && is_written(case, earlier.key))?;
     Some(format!(
-        "{subject} accepts any version, because no flow writes both {} and {read}; if they belong \
-         together, write them in the `steps` of one client, {confirm}",
-        key_text(case, earlier)
+        "{subject} accepts any version, because no flow writes both {} and {read_key}; if they belong \
+         together, write them in the `steps` of one client, {confirm_hint}",
+        describe_key(case, earlier)
     ))
 }
 
 /// Whether any clients write this key of an item. Those without `steps` write all keys.
 fn is_written(case: &Case, key: ItemKey) -> bool {
     case.clients(key.origin).any(|clients| {
-        clients.mix.share_of_writes() > 0.0
+        clients.mix.write_fraction() > 0.0
             && clients
                 .step
                 .is_none_or(|step| case.flows[step.flow].steps[step.index].key == key)
@@ -99,11 +99,11 @@ fn is_written(case: &Case, key: ItemKey) -> bool {
 }
 
 /// The key of a step: "`pages`", or "`index` in `site`".
-fn key_text(case: &Case, step: &FlowStep) -> String {
+fn describe_key(case: &Case, step: &FlowStep) -> String {
     let namespace = &case.namespaces[step.namespace].name;
     match &step.key_name {
         Some(name) => format!("`{name}` in `{namespace}`"),
-        None if step.key.of > 1 => format!("the unnamed key in `{namespace}`"),
+        None if step.key.keys_per_item > 1 => format!("the unnamed key in `{namespace}`"),
         None => format!("`{namespace}`"),
     }
 }

@@ -14,7 +14,7 @@ use crate::text::{Document, Notice, quoted};
 
 /// What follows the warnings, which decides how many are needed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Occasion {
+pub enum WarningMode {
     /// Nothing follows, so all warnings apply.
     Check,
     /// A run follows, which itself reports overload, exceeded limits, and impossible thresholds.

@@ -5,8 +5,8 @@ use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::station::{ServerRole, StationOwner};
+use edgelag_plan::load_conditions::{TimedLoad, highest_loads};
 use edgelag_plan::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
-use edgelag_plan::situations::{TimedLoad, highest_loads};
 
 use super::{Warning, key_in};
 
@@ -16,12 +16,12 @@ pub(crate) fn overloads(case: &Case) -> Vec<Warning> {
         return Vec::new();
     }
     let mean_loads = estimate_loads(case);
-    let highest = highest_loads(case, &mean_loads);
+    let max_loads = highest_loads(case, &mean_loads);
 
     let mut warnings = Vec::new();
     for (station, servers) in case.limited_stations() {
         let servers = f64::from(servers);
-        let warning = server_warning(case, station, servers, &highest.stations[station])
+        let warning = server_warning(case, station, servers, &max_loads.stations[station])
             .or_else(|| slow_server_warning(case, station, servers, mean_loads.stations[station]));
         warnings.extend(warning.map(|text| Warning {
             subject: format!("load of {}", case.station_name(station)),
@@ -30,7 +30,7 @@ pub(crate) fn overloads(case: &Case) -> Vec<Warning> {
         }));
     }
 
-    for (position, bits) in highest.bits.iter().enumerate() {
+    for (position, bits) in max_loads.bits.iter().enumerate() {
         let at = LocationIx::from_position(position);
         let Some(bandwidth) = case.bandwidth(at) else {
             continue;
@@ -43,8 +43,8 @@ pub(crate) fn overloads(case: &Case) -> Vec<Warning> {
                 "offered load exceeds capacity: the load on the link of {} is {link_load:.2}{}; \
                  its queue grows {}",
                 case.locations[at].name,
-                bits.time(),
-                bits.duration()
+                bits.when_suffix(),
+                bits.growth_phrase()
             ) });
         }
     }
@@ -73,12 +73,12 @@ pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
         if !namespace.pays_for_machines() {
             continue;
         }
-        let without_servers = namespace
+        let unlimited_replica = namespace
             .placement
             .at
             .iter()
             .find(|&&at| case.replica_stations(namespace, at).is_empty());
-        let Some(&at) = without_servers else {
+        let Some(&at) = unlimited_replica else {
             continue;
         };
 
@@ -99,14 +99,14 @@ fn server_warning(
     case: &Case,
     station: StationIx,
     servers: f64,
-    timed: &TimedLoad<OfferedLoad>,
+    timed_load: &TimedLoad<OfferedLoad>,
 ) -> Option<String> {
-    let load = timed.load;
+    let load = timed_load.load;
     let uncached = load.uncached / servers;
     let with_misses = (load.uncached + load.misses) / servers;
     let with_hits = (load.uncached + load.hits) / servers;
 
-    let time = timed.time();
+    let time = timed_load.when_suffix();
     let amount = if uncached >= FULL_LOAD {
         format!("{uncached:.2}{time}")
     } else if with_misses >= FULL_LOAD {
@@ -117,7 +117,7 @@ fn server_warning(
         return None;
     };
     let consequence = match case.stations[station].queue {
-        None => format!("the queue grows {}", timed.duration()),
+        None => format!("the queue grows {}", timed_load.growth_phrase()),
         Some(_) => "a full queue rejects requests".to_owned(),
     };
     Some(format!(
@@ -134,10 +134,10 @@ fn slow_server_warning(
     load: OfferedLoad,
 ) -> Option<String> {
     let location = case.stations[station].at;
-    let usual_load = load.uncached / servers;
+    let baseline_load = load.uncached / servers;
     let loads_in_faults = case.faults.iter().filter_map(|fault| match &fault.effect {
         FaultEffect::Slow { at, factor, .. } if at.contains(&location) => {
-            Some((&fault.name, usual_load * factor))
+            Some((&fault.name, baseline_load * factor))
         }
         _ => None,
     });

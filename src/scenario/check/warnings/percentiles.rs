@@ -8,11 +8,11 @@ use crate::text::{Node, Table, element_key};
 
 /// No warning is given if the upper and lower bounds of the missing percentile differ by less than
 /// this factor.
-const ACCURATE_FACTOR: f64 = 2.0;
+const BOUNDS_RATIO_LIMIT: f64 = 2.0;
 
 /// The warnings about all tables of times, such as `{ p50 = "12ms", p99 = "80ms" }`, in `node`.
 /// `path` is its dotted key, and empty for the whole scenario.
-pub(crate) fn unsure_percentiles(node: &Node, path: &str) -> Vec<Warning> {
+pub(crate) fn percentile_warnings(node: &Node, path: &str) -> Vec<Warning> {
     let mut warnings = Vec::new();
     collect_warnings(node, path, &mut warnings);
     warnings
@@ -73,7 +73,7 @@ impl PercentileTable {
                 continue;
             };
             match key {
-                PercentileKey::At(share) => points.push(Quantile::new(share, time.to_base())),
+                PercentileKey::At(q) => points.push(Quantile::new(q, time.to_base())),
                 PercentileKey::Mean => mean = Some(time.to_base()),
             }
         }
@@ -87,37 +87,37 @@ impl PercentileTable {
     /// A warning that names the most useful percentile to add. Returns `None` if the given
     /// percentiles already determine it closely enough.
     fn warning(&self, path: &str) -> Option<String> {
-        let missing = self.percentiles.most_useful();
-        if missing.at_most < ACCURATE_FACTOR * missing.at_least {
+        let missing = self.percentiles.suggest_percentile();
+        if missing.upper_bound < BOUNDS_RATIO_LIMIT * missing.lower_bound {
             return None;
         }
 
         // In percent, with at most three decimals: `p99.999`.
-        let name = format!("p{}", (missing.share * 1e5).round() / 1e3);
+        let name = format!("p{}", (missing.q * 1e5).round() / 1e3);
         let consequence = if self.has_mean {
             None
         } else {
-            what_the_mean_decides(path)
+            mean_dependent_metric(path)
         };
         let Some(consequence) = consequence else {
             return Some(format!(
                 "`{path}`: {name} may be anywhere from {} to {}; add it if the shape matters",
-                rounded_time(missing.at_least),
-                rounded_time(missing.at_most)
+                format_nanos(missing.lower_bound),
+                format_nanos(missing.upper_bound)
             ));
         };
         Some(format!(
             "`{path}`: these percentiles allow any mean above {}; edgelag assumes {}. The mean \
              determines {consequence}: add `mean`, or else `{name}`",
-            rounded_time(self.percentiles.least_mean()),
-            rounded_time(self.percentiles.mean())
+            format_nanos(self.percentiles.min_mean()),
+            format_nanos(self.percentiles.mean())
         ))
     }
 }
 
 /// What depends on the mean of the distribution at `path`. `None` for network delays and the like,
 /// whose percentiles reach the results as they are.
-fn what_the_mean_decides(path: &str) -> Option<&'static str> {
+fn mean_dependent_metric(path: &str) -> Option<&'static str> {
     let is_below = |table: &str, keys: &[&str]| {
         path.split('.')
             .skip_while(|&key| key != table)
@@ -134,6 +134,6 @@ fn what_the_mean_decides(path: &str) -> Option<&'static str> {
 }
 
 /// The time with two significant digits.
-fn rounded_time(nanos: f64) -> String {
+fn format_nanos(nanos: f64) -> String {
     Duration::from_nanos_f64(nanos).format_rounded(2)
 }

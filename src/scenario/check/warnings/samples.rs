@@ -13,16 +13,16 @@ pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
     }
 
     for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
-        warnings.extend(fetches_in_step(case, index));
+        warnings.extend(lockstep_refresh_warning(case, index));
     }
     warnings
 }
 
 /// Warns if caches fetch at the same moments, and a threshold depends on that. Each window begins
 /// with caches that are out of step.
-fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
+fn lockstep_refresh_warning(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let namespace = &case.namespaces[index];
-    if !namespace.has_caches() || !asks_for_usual_staleness(case) {
+    if !namespace.has_caches() || !targets_typical_staleness(case) {
         return None;
     }
 
@@ -34,16 +34,16 @@ fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
             "after {}, the caches of `{name}` refresh hot keys in lockstep for longer than a \
              sample tracks them, so `staleness` may be overestimated; to check, set sample = \
              \"off\" and a short `duration`",
-            refill_of(namespace)?
+            refill_cause(namespace)?
         ),
     })
 }
 
 /// What makes all caches of a namespace fill at once, if anything does.
-fn refill_of(namespace: &Namespace) -> Option<&'static str> {
+fn refill_cause(namespace: &Namespace) -> Option<&'static str> {
     if namespace.has_faults {
         Some("a fault")
-    } else if namespace.begins == Time::ZERO {
+    } else if namespace.starts_at == Time::ZERO {
         Some("the cold start")
     } else {
         None
@@ -51,13 +51,16 @@ fn refill_of(namespace: &Namespace) -> Option<&'static str> {
 }
 
 /// Whether a threshold or the objective is about the mean or a percentile of `staleness`.
-fn asks_for_usual_staleness(case: &Case) -> bool {
-    let of_thresholds = case
+fn targets_typical_staleness(case: &Case) -> bool {
+    let threshold_metrics = case
         .thresholds
         .iter()
-        .map(|threshold| threshold.selection.metric);
-    let of_objective = case.objective.iter().map(|it| it.selection.metric);
-    of_thresholds
-        .chain(of_objective)
+        .map(|threshold| threshold.selector.metric);
+    let objective_metric = case
+        .objective
+        .iter()
+        .map(|objective| objective.selector.metric);
+    threshold_metrics
+        .chain(objective_metric)
         .any(|metric| metric.name == MetricName::Staleness && !metric.is_maximum())
 }

@@ -19,7 +19,7 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, duration: Time) -> Ve
 
     warnings.extend(omitted_rows_warning(clients, trace, &file));
 
-    let probable_unit = trace.reader.probable_unit(trace.start);
+    let probable_unit = trace.reader.suggest_unit(trace.start);
     if let Some(unit) = probable_unit {
         warnings.push(format!(
             "the times in `{file}` look like Unix timestamps in {unit}; set unit = \"{unit}\" in \
@@ -57,9 +57,9 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, duration: Time) -> Ve
 fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<String> {
     let TraceCounts {
         rows,
-        beyond,
-        before,
-        bad,
+        after_end: beyond,
+        before_start: before,
+        invalid: bad,
         end,
         ..
     } = trace.counts;
@@ -87,18 +87,18 @@ fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<Stri
         return None;
     }
 
-    let all_rows = rows + beyond + before + bad;
+    let total_rows = rows + beyond + before + bad;
     let mut warning = format!(
-        "clients `{clients}` replay {rows} of the {all_rows} rows of `{file}`: {}",
+        "clients `{clients}` replay {rows} of the {total_rows} rows of `{file}`: {}",
         reasons.join(", ")
     );
-    if let Some(first_bad) = &trace.first_bad {
+    if let Some(first_bad) = &trace.first_row_error {
         warning.push_str(&format!("; the first: {}", escape(first_bad)));
     }
     // If most rows are after the end of the trial, the duration probably comes from a preset and
     // was not chosen for this trace.
     if beyond > rows {
-        let seconds = duration_after(end);
+        let seconds = seconds_to_cover(end);
         warning.push_str(&format!(
             "; to replay all rows, set duration = \"{seconds}s\""
         ));
@@ -124,7 +124,7 @@ fn row_ttls_warning(counts: &TraceCounts, file: &str) -> Option<String> {
 
 /// Warns if the trace covers less than half of a trial.
 fn early_end_warning(counts: &TraceCounts, duration: Time, file: &str) -> Option<String> {
-    let end = duration_after(counts.last);
+    let end = seconds_to_cover(counts.last_replayed_at);
     let duration = whole_seconds(duration);
     if end >= duration / 2 {
         return None;
@@ -136,7 +136,7 @@ fn early_end_warning(counts: &TraceCounts, duration: Time, file: &str) -> Option
 }
 
 /// The shortest duration, in whole seconds, that still includes a row at `time`.
-fn duration_after(time: Time) -> u64 {
+fn seconds_to_cover(time: Time) -> u64 {
     whole_seconds(time) + 1
 }
 

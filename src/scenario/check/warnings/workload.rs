@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use edgelag_model::case::{Case, Namespace, Population};
+use edgelag_model::case::{Case, ClientGroup, Namespace};
 use edgelag_model::price::CostItem;
 use edgelag_model::workload::Popularity;
 
@@ -11,7 +11,7 @@ use crate::check::warnings::Warning;
 use crate::text::quoted;
 
 /// The share of the keys that count as the hottest.
-const HOTTEST_SHARE: f64 = 0.01;
+const HOT_KEY_FRACTION: f64 = 0.01;
 
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
@@ -21,32 +21,32 @@ const WHOLE_DAYS_TOLERANCE: f64 = 0.05;
 /// Warns if most writes go to the keys that are read most, only because the scenario does not
 /// choose the written keys.
 pub(crate) fn hot_writes(case: &Case) -> Vec<Warning> {
-    case.populations
+    case.client_groups
         .iter()
         .filter(|clients| clients.writes_per_second() > 0.0)
         // A flow that begins with a read writes that key; `write_keys` cannot choose another.
-        .filter(|clients| case.arriving(clients).writes_per_second() > 0.0)
+        .filter(|clients| case.arrival_source(clients).writes_per_second() > 0.0)
         .filter_map(|clients| hot_writes_warning(case, clients))
         .collect()
 }
 
-fn hot_writes_warning(case: &Case, clients: &Population) -> Option<Warning> {
+fn hot_writes_warning(case: &Case, clients: &ClientGroup) -> Option<Warning> {
     let popularity = shared_popularity(case, clients)?;
-    let share = popularity.share_of_hottest(HOTTEST_SHARE)?;
+    let hot_write_fraction = popularity.hottest_keys_fraction(HOT_KEY_FRACTION)?;
     let keys = popularity.count();
-    if share <= 0.5 || keys == 1 {
+    if hot_write_fraction <= 0.5 || keys == 1 {
         return None;
     }
 
     let name = &clients.name;
-    let percent = 100.0 * share;
-    let hottest = (HOTTEST_SHARE * f64::from(keys)).round().max(1.0);
+    let percent = 100.0 * hot_write_fraction;
+    let hot_keys = (HOT_KEY_FRACTION * f64::from(keys)).round().max(1.0);
     Some(Warning {
         subject: format!("written keys of {name}"),
         key: key_in("client", name, "writes"),
         text: format!(
             "clients `{name}` mostly write the most-read keys: {percent:.0}% of their writes go to \
-             {hottest} of {keys} keys, which drives the stale read rate; set \
+             {hot_keys} of {keys} keys, which drives the stale read rate; set \
              client.{}.write_keys.shuffled = true if other keys are written, or false to confirm",
             quoted(name)
         ),
@@ -55,24 +55,24 @@ fn hot_writes_warning(case: &Case, clients: &Population) -> Option<Warning> {
 
 /// The popularity of the keys that `clients` write, if reads use the same popularity by default.
 /// Returns `None` if the scenario chooses the written keys, or if no reads share the popularity.
-fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c Popularity> {
+fn shared_popularity<'c>(case: &'c Case, clients: &'c ClientGroup) -> Option<&'c Popularity> {
     match (&clients.read_keys, &clients.write_keys) {
         (None, None) if clients.trace.is_none() => {
             // Reads that follow a write use its key, whichever that is.
-            let is_read = case.clients(clients.namespace).any(|readers| {
+            let has_readers = case.clients(clients.namespace).any(|readers| {
                 readers.read_keys.is_none()
                     && readers.reads_per_second() > 0.0
-                    && case.arriving(readers).reads_per_second() > 0.0
+                    && case.arrival_source(readers).reads_per_second() > 0.0
             });
-            is_read.then(|| case.namespaces[clients.namespace].catalog.popularity())
+            has_readers.then(|| case.namespaces[clients.namespace].catalog.popularity())
         }
         // With `at_home`, users are meant to read and write the same keys: their own.
-        (Some(read), _) if read.home.is_some() => None,
+        (Some(read_keys), _) if read_keys.home.is_some() => None,
         // If the scenario omits `write_keys`, both fields point to the same value.
-        (Some(read), Some(written))
-            if Arc::ptr_eq(read, written) && clients.reads_per_second() > 0.0 =>
+        (Some(read_keys), Some(write_keys))
+            if Arc::ptr_eq(read_keys, write_keys) && clients.reads_per_second() > 0.0 =>
         {
-            Some(&written.popularity)
+            Some(&write_keys.popularity)
         }
         _ => None,
     }
@@ -80,26 +80,26 @@ fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c 
 
 /// Warns of monthly costs that are extrapolated from a part of a day, although the traffic follows
 /// the time of day.
-pub(crate) fn costs_of_partial_days(case: &Case) -> Vec<Warning> {
-    let measured = case.duration.since(case.warmup);
-    let days = measured.as_secs_f64() / SECONDS_PER_DAY;
+pub(crate) fn partial_day_cost_warnings(case: &Case) -> Vec<Warning> {
+    let measurement_period = case.duration.since(case.warmup);
+    let days = measurement_period.as_secs_f64() / SECONDS_PER_DAY;
     if (days - days.round()).abs() <= WHOLE_DAYS_TOLERANCE * days {
         return Vec::new();
     }
 
     let mut warnings = Vec::new();
-    for clients in &case.populations {
-        let follows_day = clients
+    for clients in &case.client_groups {
+        let is_diurnal = clients
             .streams
             .iter()
-            .any(|stream| stream.process.follows_day());
-        if follows_day && is_billed_by_use(&case.namespaces[clients.namespace]) {
+            .any(|stream| stream.process.has_daily_cycle());
+        if is_diurnal && has_usage_pricing(&case.namespaces[clients.namespace]) {
             let name = &clients.name;
             warnings.push(Warning {
                 subject: format!("costs of partial days of {name}"),
                 key: "duration".to_owned(),
                 text: format!(
-                    "monthly costs are calculated from {measured}, but the traffic of clients \
+                    "monthly costs are calculated from {measurement_period}, but the traffic of clients \
                      `{name}` follows the time of day; measure whole days"
                 ),
             });
@@ -129,7 +129,7 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
         });
     }
 
-    for clients in &case.populations {
+    for clients in &case.client_groups {
         if clients.trace.is_some() || clients.has_closed_loop() {
             let name = &clients.name;
             warnings.push(Warning {
@@ -147,11 +147,11 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
 }
 
 /// Whether the cost of a namespace depends on its traffic.
-fn is_billed_by_use(namespace: &Namespace) -> bool {
+fn has_usage_pricing(namespace: &Namespace) -> bool {
     let Some(price) = &namespace.price else {
         return false;
     };
-    price.parts.iter().any(|(item, _)| {
+    price.items.iter().any(|(item, _)| {
         !matches!(
             item,
             CostItem::Storage | CostItem::Machines | CostItem::Base

@@ -7,7 +7,7 @@ use itertools::Itertools;
 
 use edgelag_base::Spanned;
 use edgelag_base::limits::COMBINED_LOCATIONS;
-use edgelag_model::topology::{Territory, locations_named, regions_of_provider};
+use edgelag_model::topology::{Territory, locations_named, provider_regions};
 
 use crate::load::workloads::namespace_paths;
 use crate::spec::locations::{CombinationsSpec, LocationNames};
@@ -22,7 +22,7 @@ pub(super) fn is_combinations(table: &Table) -> bool {
 }
 
 /// The paths `namespace.NAME.replicas` whose values are combinations instead of a list.
-pub(in crate::load) fn paths_of_chosen_replicas(document: &Document) -> Vec<String> {
+pub(in crate::load) fn replica_combination_paths(document: &Document) -> Vec<String> {
     let mut paths = namespace_paths(document, &["replicas"]);
     paths.retain(|path| document.table(path).is_some_and(is_combinations));
     paths
@@ -46,8 +46,10 @@ pub(super) fn expand_combinations(
     let (available, choose) = (combinations.from.len(), combinations.choose);
     check_count(available, choose, budget, &node.span)?;
 
-    let all = (0..available).combinations(choose);
-    Ok(all.map(|positions| combinations.list(&positions)).collect())
+    let subsets = (0..available).combinations(choose);
+    Ok(subsets
+        .map(|positions| combinations.list(&positions))
+        .collect())
 }
 
 /// A valid table of combinations.
@@ -80,10 +82,18 @@ impl Combinations {
 
     /// The list of `plus` and of the locations at these positions of `from`.
     pub(in crate::load) fn list(&self, positions: &[usize]) -> Node {
-        let chosen = positions.iter().filter_map(|&it| self.from.get(it));
+        let chosen_locations = positions
+            .iter()
+            .filter_map(|&position| self.from.get(position));
         Node {
             span: self.span.clone(),
-            value: Value::Array(self.plus.iter().chain(chosen).map(location_node).collect()),
+            value: Value::Array(
+                self.plus
+                    .iter()
+                    .chain(chosen_locations)
+                    .map(location_node)
+                    .collect(),
+            ),
         }
     }
 }
@@ -97,8 +107,12 @@ fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnosti
     };
 
     let members: Vec<_> = match Territory::from_name(group) {
-        Some(territory) => territory.cities().iter().map(|it| it.location).collect(),
-        None => regions_of_provider(group).collect(),
+        Some(territory) => territory
+            .cities()
+            .iter()
+            .map(|city| city.location)
+            .collect(),
+        None => provider_regions(group).collect(),
     };
     if members.is_empty() {
         let message = "`from` must be a list, a cloud provider, a country or a continent";
@@ -106,9 +120,11 @@ fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnosti
         return Err(Diagnostic::new_with_help(message, span, help));
     }
 
-    let fixed: BTreeSet<&str> = spec.plus.iter().map(canonical_name).collect();
-    let free = members.iter().filter(|member| !fixed.contains(member.name));
-    Ok(free
+    let fixed_names: BTreeSet<&str> = spec.plus.iter().map(canonical_name).collect();
+    let eligible_members = members
+        .iter()
+        .filter(|member| !fixed_names.contains(member.name));
+    Ok(eligible_members
         .map(|member| Spanned::new(span.clone(), member.name.to_owned()))
         .collect())
 }
@@ -116,7 +132,7 @@ fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnosti
 /// The same for all names of a built-in location.
 fn canonical_name(name: &Spanned<String>) -> &str {
     match locations_named(name.get_ref())[..] {
-        [built_in] => built_in.name,
+        [location] => location.name,
         _ => name.get_ref(),
     }
 }
@@ -179,8 +195,8 @@ fn check_count(
         budget.limit
     );
     let help = "use fewer locations, or raise the limit: [limits] cases = …";
-    let search = "if only `replicas` varies, an objective such as minimize = \"read.p99\" searches among them";
-    Err(Diagnostic::new_with_help(message, span.clone(), help).with_help(search))
+    let search_help = "if only `replicas` varies, an objective such as minimize = \"read.p99\" searches among them";
+    Err(Diagnostic::new_with_help(message, span.clone(), help).with_help(search_help))
 }
 
 /// The number of ways to choose `k` of `n` items, for `k` ≤ `n`; `None` if it is too large.
@@ -200,12 +216,14 @@ pub(in crate::load) fn add_help_for_roles(errors: Diagnostics, document: &Docume
     for path in namespace_paths(document, &["replication"]) {
         for policy in document.entries(&path) {
             for role in ROLES {
-                if let Some(named) = policy.node.get(role)
-                    && errors.iter().any(|error| error.primary.span == named.span)
+                if let Some(replicas) = policy.node.get(role)
+                    && errors
+                        .iter()
+                        .any(|error| error.primary.span == replicas.span)
                 {
-                    let names = match named.as_str() {
-                        Some(_) => format!("[{}]", named.to_inline()),
-                        None => named.to_inline(),
+                    let names = match replicas.as_str() {
+                        Some(_) => format!("[{}]", replicas.to_inline()),
+                        None => replicas.to_inline(),
                     };
                     return errors.with_help(&format!(
                         "every combination needs the `{role}`; choose only the other replicas: \

@@ -16,7 +16,7 @@ const MAX_EXACT_INTEGER: u64 = 1 << 53;
 
 /// The numbers of significant digits to try for intermediate values. The smallest number that keeps
 /// all values distinct is used.
-const DIGITS: RangeInclusive<usize> = 3..=15;
+const SIGNIFICANT_DIGITS: RangeInclusive<usize> = 3..=15;
 
 /// Whether a table is a range, and not a table of keys with lists.
 pub(super) fn is_range(table: &Table) -> bool {
@@ -32,14 +32,14 @@ pub(super) fn expand_range(
     span: &SourceRange,
     max_steps: u64,
 ) -> Result<Vec<Node>, Diagnostics> {
-    let written = RangeTable { path, table, span };
-    let range = written.read(max_steps)?;
+    let range_table = RangeTable { path, table, span };
+    let range = range_table.read(max_steps)?;
 
     let Some(numbers) = range.numbers() else {
         let message = format!("the range has fewer than {} whole numbers", range.steps);
         return Err(Diagnostic::new_with_help(
             message,
-            written.span_of("steps"),
+            range_table.value_span("steps"),
             "use fewer steps",
         )
         .into());
@@ -107,17 +107,17 @@ impl RangeTable<'_> {
     fn read(&self, max_steps: u64) -> Result<NumberRange, Diagnostics> {
         // Errors in single keys are reported together.
         let mut errors = self.unknown_key_errors();
-        let from = or_report(self.read_end("from"), &mut errors);
-        let to = or_report(self.read_end("to"), &mut errors);
-        let steps = or_report(self.read_steps(max_steps), &mut errors);
-        let scale = or_report(self.read_scale(), &mut errors);
+        let from = ok_or_record(self.read_endpoint("from"), &mut errors);
+        let to = ok_or_record(self.read_endpoint("to"), &mut errors);
+        let steps = ok_or_record(self.read_steps(max_steps), &mut errors);
+        let scale = ok_or_record(self.read_scale(), &mut errors);
         Diagnostics::check(errors)?;
         let (Some(from), Some(to), Some(steps), Some(scale)) = (from, to, steps, scale) else {
             unreachable!("a key could not be read, but no error was reported for it");
         };
 
         self.check_integers_are_exact()?;
-        let to = self.convert_to_unit_of_from(&to, &from)?;
+        let to = self.convert_endpoint_unit(&to, &from)?;
         let notation = match to.notation {
             Notation::Float => Notation::Float,
             _ => from.notation,
@@ -130,13 +130,13 @@ impl RangeTable<'_> {
             notation,
         };
 
-        self.check_ends(&range)?;
-        self.check_whole_steps(&range)?;
+        self.check_endpoints(&range)?;
+        self.check_integer_steps(&range)?;
         Ok(range)
     }
 
     /// The span of a key's value, or of the whole range if it has none.
-    fn span_of(&self, key: &str) -> SourceRange {
+    fn value_span(&self, key: &str) -> SourceRange {
         match self.table.get(key) {
             Some(value) => value.span.clone(),
             None => self.span.clone(),
@@ -169,11 +169,11 @@ impl RangeTable<'_> {
         })
     }
 
-    fn read_end(&self, key: &str) -> Result<WrittenQuantity, Diagnostic> {
-        let end = self.required_value(key)?;
-        WrittenQuantity::read(end).ok_or_else(|| {
+    fn read_endpoint(&self, key: &str) -> Result<WrittenQuantity, Diagnostic> {
+        let endpoint = self.required_value(key)?;
+        WrittenQuantity::read(endpoint).ok_or_else(|| {
             let message = format!("`{key}` must be a number, or a quoted number with a unit");
-            Diagnostic::new_with_help(message, end.span.clone(), EXAMPLE)
+            Diagnostic::new_with_help(message, endpoint.span.clone(), EXAMPLE)
         })
     }
 
@@ -225,33 +225,37 @@ impl RangeTable<'_> {
         Ok(())
     }
 
-    fn convert_to_unit_of_from(
+    fn convert_endpoint_unit(
         &self,
         to: &WrittenQuantity,
         from: &WrittenQuantity,
     ) -> Result<WrittenQuantity, Diagnostic> {
         if to.notation.is_quoted() == from.notation.is_quoted()
-            && let Some(converted) = to.in_unit_of(from)
+            && let Some(converted) = to.convert_to(from)
         {
             return Ok(converted);
         }
 
         let message = "`from` and `to` have incompatible units";
         let help = "use compatible units, such as \"1s\" and \"1min\"";
-        Err(Diagnostic::new_with_help(message, self.span_of("to"), help))
+        Err(Diagnostic::new_with_help(
+            message,
+            self.value_span("to"),
+            help,
+        ))
     }
 
-    fn check_ends(&self, range: &NumberRange) -> Result<(), Diagnostic> {
+    fn check_endpoints(&self, range: &NumberRange) -> Result<(), Diagnostic> {
         if range.from == range.to {
             let message = "`from` and `to` are equal";
-            return Err(Diagnostic::unlabeled(message, self.span_of("to")));
+            return Err(Diagnostic::unlabeled(message, self.value_span("to")));
         }
         if range.scale == RangeScale::Logarithmic && (range.from <= 0.0 || range.to <= 0.0) {
             let message = "both ends of a logarithmic range must be greater than 0";
             let help = "use scale = \"linear\", or a larger `from`";
             return Err(Diagnostic::new_with_help(
                 message,
-                self.span_of("from"),
+                self.value_span("from"),
                 help,
             ));
         }
@@ -259,7 +263,7 @@ impl RangeTable<'_> {
     }
 
     /// Rejects a linear range between whole numbers whose intermediate values are not whole.
-    fn check_whole_steps(&self, range: &NumberRange) -> Result<(), Diagnostic> {
+    fn check_integer_steps(&self, range: &NumberRange) -> Result<(), Diagnostic> {
         if range.notation != Notation::Integer || range.scale != RangeScale::Linear {
             return Ok(());
         }
@@ -285,14 +289,14 @@ impl RangeTable<'_> {
         );
         Err(Diagnostic::new_with_help(
             message,
-            self.span_of("steps"),
+            self.value_span("steps"),
             help,
         ))
     }
 }
 
 /// Returns the value of `result`, or adds its error to `errors` and returns `None`.
-fn or_report<T>(result: Result<T, Diagnostic>, errors: &mut Vec<Diagnostic>) -> Option<T> {
+fn ok_or_record<T>(result: Result<T, Diagnostic>, errors: &mut Vec<Diagnostic>) -> Option<T> {
     match result {
         Ok(value) => Some(value),
         Err(error) => {
@@ -324,7 +328,7 @@ impl NumberRange {
     /// The numbers from one end to the other; `None` if rounding always makes some of them equal,
     /// as in a range of integers with too many steps.
     fn numbers(&self) -> Option<Vec<f64>> {
-        DIGITS
+        SIGNIFICANT_DIGITS
             .map(|digits| self.rounded_numbers(digits))
             .find(|numbers| self.is_strictly_monotonic(numbers))
     }
@@ -398,7 +402,7 @@ mod tests {
 
     /// Calculated by hand: 10 · 100^(k/6) is 10, 21.54, 46.42, 100, 215.4, 464.2, 1000.
     #[test]
-    fn intermediate_values_keep_the_unit_and_three_digits() {
+    fn intermediate_values_keep_unit_and_three_digits() {
         assert_eq!(
             expand(r#"{ from = "10/s", to = "1000/s", steps = 7, scale = "log" }"#),
             r#""10/s" "21.5/s" "46.4/s" "100/s" "215/s" "464/s" "1000/s""#
@@ -428,7 +432,7 @@ mod tests {
     /// Calculated by hand. Intermediate values have the unit of `from`; the last value is as
     /// written.
     #[test]
-    fn ends_may_have_different_units_of_one_quantity() {
+    fn endpoints_may_use_different_units() {
         assert_eq!(
             expand(r#"{ from = "1s", to = "1min", steps = 3 }"#),
             r#""1s" "30.5s" "1min""#
@@ -453,7 +457,7 @@ mod tests {
 
     /// 10 has the divisors 1, 2, 5 and 10; 1 to 12 are 11 apart.
     #[test]
-    fn uneven_steps_between_whole_numbers_are_errors() {
+    fn rejects_uneven_integer_steps() {
         let ascending = only_error("{ from = 0, to = 10, steps = 4 }");
         assert_eq!(
             ascending.message,
@@ -481,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_ranges_are_errors() {
+    fn rejects_invalid_ranges() {
         for (range, message) in [
             (
                 "{ from = 1, to = 3, steps = 9 }",

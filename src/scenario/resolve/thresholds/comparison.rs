@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use edgelag_base::math::normalize_zero;
-use edgelag_base::{Bytes, Duration, Problem, Rate};
+use edgelag_base::{Bytes, Duration, InputError, Rate};
 use edgelag_model::case::{MetricKey, Operator, Unit};
 
 use crate::resolve::thresholds::subject::ThresholdSubject;
@@ -28,7 +28,8 @@ pub(super) fn parse_comparison(
     }
     let limit = parse_limit(value.text, value.range.clone(), subject.unit())?;
 
-    if operator == Operator::Less && is_maximum(limit, subject) && !value.text.contains('%') {
+    if operator == Operator::Less && is_hundred_percent(limit, subject) && !value.text.contains('%')
+    {
         let message = "a value without `%` is a fraction, so this limit is 100%";
         return Err(ThresholdError::new(value.range, message).help("use 1% or 100%"));
     }
@@ -57,8 +58,8 @@ fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, Thresh
 }
 
 /// Whether the metric is a share and the limit is 100%, so that no result can exceed the limit.
-fn is_maximum(limit: f64, subject: &ThresholdSubject) -> bool {
-    limit == 1.0 && subject.unit() == Unit::Share
+fn is_hundred_percent(limit: f64, subject: &ThresholdSubject) -> bool {
+    limit == 1.0 && subject.unit() == Unit::Fraction
 }
 
 /// Rejects `==` with any limit other than 0 or 100%. Results are random estimates, so no number of
@@ -68,7 +69,7 @@ fn check_equality(
     subject: &ThresholdSubject,
     range: Range<usize>,
 ) -> Result<(), ThresholdError> {
-    if limit == 0.0 || is_maximum(limit, subject) {
+    if limit == 0.0 || is_hundred_percent(limit, subject) {
         return Ok(());
     }
 
@@ -91,15 +92,15 @@ fn check_inequality(
     let (side, outcome) = match operator {
         Operator::Less if limit == 0.0 => ("below", "fails"),
         Operator::GreaterOrEqual if limit == 0.0 => ("below", "passes"),
-        _ if subject.selections[0].metric == MetricKey::UTILIZATION => return Ok(()),
-        Operator::Greater if is_maximum(limit, subject) => ("above", "fails"),
-        Operator::LessOrEqual if is_maximum(limit, subject) => ("above", "passes"),
+        _ if subject.selectors[0].metric == MetricKey::UTILIZATION => return Ok(()),
+        Operator::Greater if is_hundred_percent(limit, subject) => ("above", "fails"),
+        Operator::LessOrEqual if is_hundred_percent(limit, subject) => ("above", "passes"),
         _ => return Ok(()),
     };
 
     let name = &subject.name;
     let message = format!("`{name}` is never {side} this value, so the threshold always {outcome}");
-    let help = if subject.unit() == Unit::Share {
+    let help = if subject.unit() == Unit::Fraction {
         "use `== 0` to require none, or `== 100%` to require all"
     } else {
         "use a value above 0"
@@ -113,9 +114,9 @@ pub(super) fn parse_limit(
     range: Range<usize>,
     unit: Unit,
 ) -> Result<f64, ThresholdError> {
-    parse_value(text, unit).map_err(|problem| {
-        let error = ThresholdError::new(range, problem.message);
-        match problem.help {
+    parse_value(text, unit).map_err(|input_error| {
+        let error = ThresholdError::new(range, input_error.message);
+        match input_error.help {
             // The help puts its examples in quotes, as TOML requires. A value in a threshold has no
             // quotes.
             Some(help) => error.help(help.replace('"', "")),
@@ -124,7 +125,7 @@ pub(super) fn parse_limit(
     })
 }
 
-fn parse_value(text: &str, unit: Unit) -> Result<f64, Problem> {
+fn parse_value(text: &str, unit: Unit) -> Result<f64, InputError> {
     // 0 needs no unit.
     if text == "0" {
         return Ok(0.0);
@@ -136,43 +137,43 @@ fn parse_value(text: &str, unit: Unit) -> Result<f64, Problem> {
         Unit::Bytes => parse_bytes(text),
         Unit::BytesPerSecond => parse_byte_rate(text),
         Unit::Dollars => parse_dollars(text),
-        Unit::Share => parse_share(text),
+        Unit::Fraction => parse_fraction(text),
         Unit::Count => parse_number(text, "1.5"),
     }
 }
 
-fn parse_bytes(text: &str) -> Result<f64, Problem> {
+fn parse_bytes(text: &str) -> Result<f64, InputError> {
     let bytes: Bytes = parse_quantity(text)?;
     Ok(bytes.as_u64() as f64)
 }
 
-fn parse_byte_rate(text: &str) -> Result<f64, Problem> {
+fn parse_byte_rate(text: &str) -> Result<f64, InputError> {
     let Some(bytes) = text.strip_suffix("/s") else {
-        let problem = Problem::new(format!("`{text}` is not a byte rate"));
-        return Err(problem.help("for example: 250kB/s"));
+        let input_error = InputError::new(format!("`{text}` is not a byte rate"));
+        return Err(input_error.help("for example: 250kB/s"));
     };
     parse_bytes(bytes.trim_end())
 }
 
-fn parse_dollars(text: &str) -> Result<f64, Problem> {
+fn parse_dollars(text: &str) -> Result<f64, InputError> {
     let Some(amount) = text.strip_suffix("USD").or_else(|| text.strip_prefix('$')) else {
-        let problem = Problem::new(format!("`{text}` is not an amount of money"));
-        return Err(problem.help("for example: 500 USD"));
+        let input_error = InputError::new(format!("`{text}` is not an amount of money"));
+        return Err(input_error.help("for example: 500 USD"));
     };
     parse_number(amount.trim(), "1.5")
 }
 
-fn parse_share(text: &str) -> Result<f64, Problem> {
-    let share = parse_number(text, "0.1%")?;
-    if !(0.0..=1.0).contains(&share) {
+fn parse_fraction(text: &str) -> Result<f64, InputError> {
+    let fraction = parse_number(text, "0.1%")?;
+    if !(0.0..=1.0).contains(&fraction) {
         let message = format!("`{text}` is not between 0 and 1 (or 0% and 100%)");
-        return Err(Problem::new(message));
+        return Err(InputError::new(message));
     }
-    Ok(share)
+    Ok(fraction)
 }
 
 /// Parses a finite number or percentage. The help of an error shows `example`.
-fn parse_number(text: &str, example: &str) -> Result<f64, Problem> {
+fn parse_number(text: &str, example: &str) -> Result<f64, InputError> {
     let (digits, divisor) = match text.strip_suffix('%') {
         Some(digits) => (digits.trim_end(), 100.0),
         None => (text, 1.0),
@@ -181,8 +182,8 @@ fn parse_number(text: &str, example: &str) -> Result<f64, Problem> {
     match digits.parse::<f64>() {
         Ok(number) if number.is_finite() => Ok(normalize_zero(number / divisor)),
         _ => {
-            let problem = Problem::new(format!("`{text}` is not a number"));
-            Err(problem.help(format!("for example: {example}")))
+            let input_error = InputError::new(format!("`{text}` is not a number"));
+            Err(input_error.help(format!("for example: {example}")))
         }
     }
 }

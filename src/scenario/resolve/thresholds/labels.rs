@@ -1,8 +1,8 @@
 //! Resolves the labels in the braces of a threshold: `{namespace="kv", location="Frankfurt"}`.
 
 use edgelag_model::case::{
-    Case, Coverage, EACH_LOCATION, LocationFilter, MetricKey, MetricName, MetricSelector, Period,
-    Stage, UnknownPhase,
+    Case, EACH_LOCATION, LocationFilter, MetricKey, MetricName, MetricSelector, Stage,
+    TimeCoverage, TimeFilter, UnknownPhase,
 };
 use edgelag_model::topology::find_location;
 
@@ -12,10 +12,10 @@ use crate::text::nearest;
 /// Maximum number of names that a line of help lists.
 const MAX_LISTED_NAMES: usize = 12;
 
-const KEYS: [&str; 6] = ["namespace", "client", "location", "op", "tier", "during"];
+const LABEL_KEYS: [&str; 6] = ["namespace", "client", "location", "op", "tier", "during"];
 
 /// Stands for all namespaces, as in `summary.csv`.
-const STAR: &str = "*";
+const WILDCARD: &str = "*";
 
 /// What a threshold may name.
 pub(crate) struct ThresholdContext<'c> {
@@ -93,46 +93,57 @@ impl<'t> ThresholdLabels<'t> {
         name: &str,
         context: &ThresholdContext,
     ) -> Result<MetricSelector, ThresholdError> {
-        let mut selection = MetricSelector::new(metric);
+        let mut selector = MetricSelector::new(metric);
 
         if let Some(label) = &self.namespace
-            && label.value != STAR
+            && label.value != WILDCARD
         {
             if metric.name == MetricName::Egress {
-                return Err(needless_label_error(label, name, "all namespaces combined"));
+                return Err(unsupported_label_error(
+                    label,
+                    name,
+                    "all namespaces combined",
+                ));
             }
-            if metric.is_of_flows() {
-                let error = needless_label_error(label, name, "whole flows");
+            if metric.is_flow_metric() {
+                let error = unsupported_label_error(label, name, "whole flows");
                 return Err(error.help("select the flows of one client with `client`"));
             }
             if !context.namespaces.contains(&label.value.as_str()) {
                 return Err(unknown_name_error(label, "namespace", &context.namespaces));
             }
-            selection = selection.in_namespace(&label.value);
+            selector = selector.in_namespace(&label.value);
         }
 
         if let Some(label) = &self.client {
-            if !metric.is_of_flows() {
-                return Err(needless_label_error(label, name, "all clients combined"));
+            if !metric.is_flow_metric() {
+                return Err(unsupported_label_error(label, name, "all clients combined"));
             }
             check_has_steps(label, context)?;
-            selection = selection.of_flow(&label.value);
+            selector = selector.in_flow(&label.value);
         }
 
         if let Some(label) = &self.location {
-            selection.locations = find_cities(label, context)?;
-            if metric.definition().at_locations.is_empty() {
-                return Err(needless_label_error(label, name, "all locations combined"));
+            selector.locations = resolve_location_filter(label, context)?;
+            if metric.definition().location_stats.is_empty() {
+                return Err(unsupported_label_error(
+                    label,
+                    name,
+                    "all locations combined",
+                ));
             }
         }
 
         if let Some(label) = &self.during {
-            selection.period = find_period(label, context)?;
-            if matches!(metric.coverage(), Coverage::Case | Coverage::SteadyCase) {
-                return Err(needless_label_error(label, name, "normal operation"));
+            selector.period = resolve_time_filter(label, context)?;
+            if matches!(
+                metric.coverage(),
+                TimeCoverage::Case | TimeCoverage::SteadyCase
+            ) {
+                return Err(unsupported_label_error(label, name, "normal operation"));
             }
         }
-        Ok(selection)
+        Ok(selector)
     }
 }
 
@@ -162,7 +173,7 @@ fn check_has_steps(
 }
 
 fn unknown_label_error(key: &Lexeme) -> ThresholdError {
-    let help = match nearest(key.text, &KEYS) {
+    let help = match nearest(key.text, &LABEL_KEYS) {
         Some(similar) => format!("did you mean `{similar}`?"),
         None => "labels are namespace, client, location, op, tier and during".to_owned(),
     };
@@ -170,18 +181,18 @@ fn unknown_label_error(key: &Lexeme) -> ThresholdError {
 }
 
 /// The error for a label that the metric `name` does not have, as it always covers `extent`.
-fn needless_label_error(label: &LabelMatcher, name: &str, extent: &str) -> ThresholdError {
-    let message = format!("`{name}` is reported only for {extent}");
+fn unsupported_label_error(label: &LabelMatcher, name: &str, scope: &str) -> ThresholdError {
+    let message = format!("`{name}` is reported only for {scope}");
     ThresholdError::new(label.value_range.clone(), message)
         .help(format!("remove `{}`", label.key.text))
 }
 
-fn find_cities(
+fn resolve_location_filter(
     label: &LabelMatcher,
     context: &ThresholdContext,
 ) -> Result<LocationFilter, ThresholdError> {
     let name = label.value.as_str();
-    if name == STAR {
+    if name == WILDCARD {
         let message = "`*` could mean all locations combined, or each of them";
         let help = "remove `location` to combine them, or use location=\"each\"";
         return Err(ThresholdError::new(label.value_range.clone(), message).help(help));
@@ -197,16 +208,23 @@ fn find_cities(
         return Ok(LocationFilter::One(case.locations[location].name.clone()));
     }
 
-    let codes: Vec<&str> = case.locations.iter().map(|it| it.name.as_str()).collect();
+    let codes: Vec<&str> = case
+        .locations
+        .iter()
+        .map(|location| location.name.as_str())
+        .collect();
     Err(unknown_name_error(label, "location", &codes))
 }
 
-fn find_period(label: &LabelMatcher, context: &ThresholdContext) -> Result<Period, ThresholdError> {
+fn resolve_time_filter(
+    label: &LabelMatcher,
+    context: &ThresholdContext,
+) -> Result<TimeFilter, ThresholdError> {
     match context
         .case
         .map(|case| case.phase(Stage::During, &label.value))
     {
-        None | Some(Ok(_)) => Ok(Period::during(&label.value)),
+        None | Some(Ok(_)) => Ok(TimeFilter::during(&label.value)),
         Some(Err(UnknownPhase::NoSuchIncident { known, .. })) if known.is_empty() => {
             let message = "the scenario has no scheduled fault, peak, or cold start";
             Err(ThresholdError::new(label.value_range.clone(), message).help("remove `during`"))
@@ -224,18 +242,18 @@ fn find_period(label: &LabelMatcher, context: &ThresholdContext) -> Result<Perio
 }
 
 /// The error for a label whose value is none of the `known` names of this `kind` of thing.
-fn unknown_name_error(label: &LabelMatcher, kind: &str, known: &[&str]) -> ThresholdError {
-    let help = if let Some(similar) = nearest(&label.value, known) {
+fn unknown_name_error(label: &LabelMatcher, kind: &str, candidates: &[&str]) -> ThresholdError {
+    let help = if let Some(similar) = nearest(&label.value, candidates) {
         format!("did you mean `{similar}`?")
-    } else if known.len() > MAX_LISTED_NAMES {
-        let (listed, more) = known.split_at(MAX_LISTED_NAMES);
+    } else if candidates.len() > MAX_LISTED_NAMES {
+        let (listed, more) = candidates.split_at(MAX_LISTED_NAMES);
         format!(
             "available names: {} and {} more",
             listed.join(", "),
             more.len()
         )
     } else {
-        format!("available names: {}", known.join(", "))
+        format!("available names: {}", candidates.join(", "))
     };
 
     let message = format!("the scenario has no {kind} `{}`", label.value);

@@ -17,7 +17,7 @@ use edgelag_model::case::{Case, MetricSelector, Objective, Stat, Threshold};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, SourceRange};
 use comparison::parse_comparison;
-use names::label_error;
+use names::diagnose_metric_name;
 use subject::{parse_subject, parse_whole_subject};
 use syntax::{Scanner, ThresholdError, collapse_spaces, remove_spaces};
 
@@ -41,12 +41,12 @@ pub(crate) fn set_thresholds(
     for text in &file.show {
         let subject = parse_whole_subject(text.get_ref(), &context)
             .map_err(|error| error.into_diagnostic(text, document))?;
-        shown.extend(subject.selections);
+        shown.extend(subject.selectors);
     }
 
     case.thresholds = thresholds;
     case.objective = objective;
-    case.shown = shown;
+    case.featured_metrics = shown;
     Ok(())
 }
 
@@ -64,8 +64,8 @@ pub(crate) fn parse_thresholds(
     let mut first_spans: BTreeMap<String, SourceRange> = BTreeMap::new();
 
     for text in texts {
-        let without_spaces = remove_spaces(text.get_ref());
-        if let Some(first_span) = first_spans.get(&without_spaces) {
+        let normalized_text = remove_spaces(text.get_ref());
+        if let Some(first_span) = first_spans.get(&normalized_text) {
             errors.push(
                 Diagnostic::new(
                     "the same threshold is listed twice",
@@ -76,12 +76,12 @@ pub(crate) fn parse_thresholds(
             );
             continue;
         }
-        first_spans.insert(without_spaces, text.span());
+        first_spans.insert(normalized_text, text.span());
 
         match parse_threshold(text.get_ref(), context) {
             Ok(parsed) => thresholds.extend(parsed),
             Err(error) => {
-                let error = label_error(text.get_ref(), context).unwrap_or(error);
+                let error = diagnose_metric_name(text.get_ref(), context).unwrap_or(error);
                 errors.push(error.into_diagnostic(text, document));
             }
         }
@@ -100,7 +100,7 @@ fn parse_threshold(
     let subject = parse_subject(&mut scanner, context)?;
     let (operator, limit) = parse_comparison(&mut scanner, &subject)?;
 
-    let is_per_incident = subject.selections[0].metric.stat == Stat::PerIncident;
+    let is_per_incident = subject.selectors[0].metric.stat == Stat::PerIncident;
     if is_per_incident && context.case.is_some() && limit > 0.0 && text.trim_end().ends_with('%') {
         let name = &subject.name;
         let message = format!("`{name}` is a count per incident, not a percentage");
@@ -108,9 +108,9 @@ fn parse_threshold(
             .help(format!("for example: `{name} < 100`")));
     }
 
-    let thresholds = subject.selections.into_iter().map(|selection| Threshold {
+    let thresholds = subject.selectors.into_iter().map(|selector| Threshold {
         text: collapse_spaces(text),
-        selection,
+        selector,
         operator,
         limit,
     });
@@ -135,11 +135,11 @@ fn resolve_objective(
         }
     };
 
-    let selection = parse_objective(text.get_ref(), context)
+    let selector = parse_objective(text.get_ref(), context)
         .map_err(|error| error.into_diagnostic(text, document))?;
     Ok(Some(Objective {
         text: collapse_spaces(text.get_ref()),
-        selection,
+        selector,
         minimize: file.minimize.is_some(),
     }))
 }
@@ -150,18 +150,18 @@ fn parse_objective(
 ) -> Result<MetricSelector, ThresholdError> {
     let subject = parse_whole_subject(text, context)?;
 
-    let [selection] = subject.selections.as_slice() else {
+    let [selector] = subject.selectors.as_slice() else {
         let names: Vec<String> = subject
-            .selections
+            .selectors
             .iter()
-            .map(|selection| format!("`{}`", selection.metric))
+            .map(|selector| format!("`{}`", selector.metric))
             .collect();
         let message = format!("`{}` matches more than one metric", subject.name);
         let help = format!("select one: {}", names.join(" or "));
         return Err(ThresholdError::new(0..text.len(), message).help(help));
     };
 
-    Ok(selection.clone())
+    Ok(selector.clone())
 }
 
 /// Parses a metric as an objective names it, such as `write.p99{location="FRA"}`.

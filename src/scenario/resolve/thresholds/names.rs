@@ -39,7 +39,7 @@ const COMPLEMENTS: [(&[&str], &str); 2] = [
 ];
 
 /// The operations that a word before a metric selects. `write` includes updates and deletes.
-pub(super) fn operation_named(word: &str) -> Option<OpLabel> {
+pub(super) fn parse_op_prefix(word: &str) -> Option<OpLabel> {
     match word {
         "read" => Some(OpLabel::READ),
         "write" => Some(OpLabel::AllWrites),
@@ -53,7 +53,7 @@ pub(super) fn unknown_metric_error(name: &Lexeme) -> ThresholdError {
     let lowercase = name.text.to_lowercase();
     let help = if let Some(help) = help_for_complement(&lowercase) {
         help.to_owned()
-    } else if let Some(similar) = probable_name(&lowercase) {
+    } else if let Some(similar) = suggest_metric(&lowercase) {
         format!("did you mean `{similar}`?")
     } else {
         "`edgelag list metrics` lists all metrics".to_owned()
@@ -64,57 +64,61 @@ pub(super) fn unknown_metric_error(name: &Lexeme) -> ThresholdError {
 }
 
 fn help_for_complement(words: &str) -> Option<&'static str> {
-    let is_about = |parts: &[&str]| parts.iter().any(|part| words.contains(part));
-    let (_, help) = COMPLEMENTS.iter().find(|(parts, _)| is_about(parts))?;
+    let contains_any = |parts: &[&str]| parts.iter().any(|part| words.contains(part));
+    let (_, help) = COMPLEMENTS.iter().find(|(parts, _)| contains_any(parts))?;
     Some(help)
 }
 
 /// The metric that somebody who writes an unknown name probably means.
-fn probable_name(unknown: &str) -> Option<String> {
-    if let Some((op, metric)) = unknown.split_once('_')
-        && operation_named(op).is_some()
+fn suggest_metric(input: &str) -> Option<String> {
+    if let Some((op, metric)) = input.split_once('_')
+        && parse_op_prefix(op).is_some()
         && MetricDefinition::from_name(metric).is_some()
     {
         // A latency needs a statistic.
         let name = if metric == "latency" { "p99" } else { metric };
         return Some(format!("{op}.{name}"));
     }
-    if let Some(metric) = metric_with_label(&unknown.replace('_', " ")) {
+    if let Some(metric) = find_by_display_label(&input.replace('_', " ")) {
         return Some(metric.to_string());
     }
     for metric in METRICS {
-        let is_cause = |stat: &Stat| stat.is_cause() && stat.name() == unknown;
-        if synonym_of(unknown).is_none() && metric.stats.iter().any(is_cause) {
-            return Some(format!("{}.{unknown}", metric.name));
+        let is_cause = |stat: &Stat| stat.is_cause() && stat.name() == input;
+        if find_synonym(input).is_none() && metric.stats.iter().any(is_cause) {
+            return Some(format!("{}.{input}", metric.name));
         }
     }
 
     let mut names = vec!["read", "write"];
     names.extend(METRICS.iter().map(|metric| metric.name));
-    let name = nearest(unknown, &names)
-        .or_else(|| synonym_of(unknown))
-        .or_else(|| name_with_same_words(unknown, &names))?;
+    let name = nearest(input, &names)
+        .or_else(|| find_synonym(input))
+        .or_else(|| find_partial_match(input, &names))?;
     Some(name.to_owned())
 }
 
-fn synonym_of(words: &str) -> Option<&'static str> {
+fn find_synonym(words: &str) -> Option<&'static str> {
     let (_, name) = SYNONYMS.iter().find(|(part, _)| words.contains(part))?;
     Some(name)
 }
 
 /// The first name that `unknown` begins or contains as a whole: `stale_rate` for `stale`, and
 /// `cost` for `monthly_cost`.
-fn name_with_same_words<'n>(unknown: &str, names: &[&'n str]) -> Option<&'n str> {
-    names.iter().copied().find(|name| {
-        name.starts_with(&format!("{unknown}_")) || unknown.ends_with(&format!("_{name}"))
-    })
+fn find_partial_match<'n>(input: &str, names: &[&'n str]) -> Option<&'n str> {
+    names
+        .iter()
+        .copied()
+        .find(|name| name.starts_with(&format!("{input}_")) || input.ends_with(&format!("_{name}")))
 }
 
 /// A better error for an invalid threshold that begins with a label from the tables of results. For
 /// `read p99`, the error suggests `read.p99`.
 ///
 /// Returns `None` if the text begins neither with a label of several words nor with a namespace.
-pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<ThresholdError> {
+pub(super) fn diagnose_metric_name(
+    text: &str,
+    context: &ThresholdContext,
+) -> Option<ThresholdError> {
     let label = text.split(['<', '>', '=', '!', '{']).next()?.trim_end();
     if let Some((namespace, metric)) = label.split_once('.')
         && context.namespaces.contains(&namespace)
@@ -133,11 +137,11 @@ pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<Thre
     }
 
     let spaced = words.join(" ").to_lowercase().replace('_', " ");
-    let name = match metric_with_label(&spaced) {
+    let name = match find_by_display_label(&spaced) {
         Some(metric) => metric.to_string(),
         // A valid name before the error, as in `stale 1%`, needs no translation.
         None if is_metric(words[0]) || help_for_complement(&spaced).is_some() => return None,
-        None => probable_name(&spaced.replace(' ', "_"))?,
+        None => suggest_metric(&spaced.replace(' ', "_"))?,
     };
     let error = ThresholdError::new(0..label.len(), format!("unknown metric `{label}`"));
     Some(error.help(format!("use `{name}`")))
@@ -146,11 +150,11 @@ pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<Thre
 /// Whether a word begins with the name of a metric or of an operation.
 pub(crate) fn is_metric(word: &str) -> bool {
     let name = word.split('.').next().unwrap_or(word);
-    operation_named(name).is_some() || MetricDefinition::from_name(name).is_some()
+    parse_op_prefix(name).is_some() || MetricDefinition::from_name(name).is_some()
 }
 
 /// The metric that tables show under this label, which is in lower case and has no underscores.
-fn metric_with_label(label: &str) -> Option<MetricKey> {
+fn find_by_display_label(label: &str) -> Option<MetricKey> {
     let has_label = |metric: MetricKey| metric.label().replace('-', " ") == label.replace('-', " ");
     if let Some(metric) = MetricKey::all().find(|&metric| has_label(metric)) {
         return Some(metric);
@@ -159,13 +163,13 @@ fn metric_with_label(label: &str) -> Option<MetricKey> {
     for metric in METRICS {
         for &op in metric.ops {
             for &stat in metric.stats {
-                let measure = MetricKey {
+                let key = MetricKey {
                     op,
                     name: metric.id,
                     stat,
                 };
-                if has_label(measure) {
-                    return Some(measure);
+                if has_label(key) {
+                    return Some(key);
                 }
             }
         }

@@ -10,7 +10,9 @@ use edgelag_model::case::{
 use edgelag_model::workload::OpKind;
 
 use crate::resolve::thresholds::labels::{ThresholdContext, ThresholdLabels};
-use crate::resolve::thresholds::names::{label_error, operation_named, unknown_metric_error};
+use crate::resolve::thresholds::names::{
+    diagnose_metric_name, parse_op_prefix, unknown_metric_error,
+};
 use crate::resolve::thresholds::syntax::{LabelMatcher, Lexeme, Scanner, ThresholdError};
 use crate::text::suggestion;
 
@@ -19,17 +21,17 @@ pub(super) struct ThresholdSubject {
     /// The name of the metric as written.
     pub(super) name: String,
     /// At least one. All have the same unit.
-    pub(super) selections: Vec<MetricSelector>,
+    pub(super) selectors: Vec<MetricSelector>,
 }
 
 impl ThresholdSubject {
     pub(super) fn unit(&self) -> Unit {
-        self.selections[0].metric.unit()
+        self.selectors[0].metric.unit()
     }
 }
 
 /// The parts of the text of a subject.
-struct SubjectText<'t> {
+struct RawSubject<'t> {
     /// The name of the metric, or that of the operation if `latency` is left out.
     name: Lexeme<'t>,
     /// The operations that stand before the metric.
@@ -46,12 +48,12 @@ pub(super) fn parse_whole_subject(
 ) -> Result<ThresholdSubject, ThresholdError> {
     let mut scanner = Scanner::new(text);
     let subject = parse_subject(&mut scanner, context)
-        .map_err(|error| label_error(text, context).unwrap_or(error))?;
+        .map_err(|error| diagnose_metric_name(text, context).unwrap_or(error))?;
 
     let rest = scanner.take_remainder();
     if !rest.text.is_empty() {
         let error = ThresholdError::new(rest.range, "unexpected text after the metric");
-        return Err(label_error(text, context).unwrap_or(error));
+        return Err(diagnose_metric_name(text, context).unwrap_or(error));
     }
     Ok(subject)
 }
@@ -62,7 +64,7 @@ pub(super) fn parse_subject(
     context: &ThresholdContext,
 ) -> Result<ThresholdSubject, ThresholdError> {
     let first = scanner.take_name()?;
-    let prefix = operation_named(first.text);
+    let prefix = parse_op_prefix(first.text);
     let second = prefix.and_then(|_| scanner.take_metric_after_dot());
     let name = second.unwrap_or(first);
     let metric = match MetricDefinition::from_name(name.text) {
@@ -74,7 +76,7 @@ pub(super) fn parse_subject(
     let mut matchers = scanner.take_labels()?;
     let stat = scanner.take_stat();
     matchers.extend(scanner.take_labels()?);
-    let text = SubjectText {
+    let subject = RawSubject {
         name,
         prefix,
         metric,
@@ -82,26 +84,26 @@ pub(super) fn parse_subject(
         stat,
     };
 
-    let mut metrics = text.metrics(context)?;
-    keep_performed(&mut metrics, context);
+    let mut metrics = subject.metrics(context)?;
+    drop_unused_ops(&mut metrics, context);
 
-    let name = text.name.text;
-    let mut selections = Vec::new();
+    let name = subject.name.text;
+    let mut selectors = Vec::new();
     for metric in metrics {
-        selections.push(text.labels.select(metric, name, context)?);
+        selectors.push(subject.labels.select(metric, name, context)?);
     }
     Ok(ThresholdSubject {
         name: name.to_owned(),
-        selections,
+        selectors,
     })
 }
 
-impl SubjectText<'_> {
+impl RawSubject<'_> {
     fn metrics(&self, context: &ThresholdContext) -> Result<Vec<MetricKey>, ThresholdError> {
         let metric = self.metric.id;
-        let stat = self.find_stat(context)?;
+        let stat = self.resolve_stat(context)?;
 
-        let ops = match (self.find_op(context)?, metric) {
+        let ops = match (self.resolve_op(context)?, metric) {
             (Some(op), _) => vec![op],
             (None, MetricName::ErrorRate | MetricName::Latency) => {
                 vec![OpLabel::READ, OpLabel::AllWrites]
@@ -114,7 +116,7 @@ impl SubjectText<'_> {
     }
 
     /// The operations that the prefix or the label `op` selects, if there is either.
-    fn find_op(&self, context: &ThresholdContext) -> Result<Option<OpLabel>, ThresholdError> {
+    fn resolve_op(&self, context: &ThresholdContext) -> Result<Option<OpLabel>, ThresholdError> {
         let metric = self.metric;
         if let Some(label) = &self.labels.tier {
             if self.labels.op.is_some()
@@ -125,7 +127,7 @@ impl SubjectText<'_> {
                 let message = "`tier` can't be combined with an operation";
                 return Err(ThresholdError::new(label.value_range.clone(), message));
             }
-            return tier_in_label(label, metric).map(Some);
+            return resolve_tier_label(label, metric).map(Some);
         }
 
         match (self.prefix, &self.labels.op) {
@@ -143,10 +145,10 @@ impl SubjectText<'_> {
                 Err(ThresholdError::new(0..self.name.range.end, message).help(help))
             }
             (None, Some(label)) => {
-                let op = op_in_label(label, metric)?;
+                let op = resolve_op_label(label, metric)?;
                 let has_all_writes =
                     matches!(metric.id, MetricName::ErrorRate | MetricName::Latency);
-                if has_all_writes && is_only_kind_of_write(op, context) {
+                if has_all_writes && is_only_write_kind(op, context) {
                     return Ok(Some(OpLabel::AllWrites));
                 }
                 Ok(Some(op))
@@ -155,7 +157,7 @@ impl SubjectText<'_> {
     }
 
     /// The statistic that the text names, or else the default one of the metric.
-    fn find_stat(&self, context: &ThresholdContext) -> Result<Stat, ThresholdError> {
+    fn resolve_stat(&self, context: &ThresholdContext) -> Result<Stat, ThresholdError> {
         let metric = self.metric;
         let available = metric.stats_at(self.labels.location());
         // Without statistics for single locations, the label `location` gets an error of its own.
@@ -189,17 +191,17 @@ impl SubjectText<'_> {
         } else {
             ""
         };
-        let known: Vec<&str> = available.iter().map(|stat| stat.name()).collect();
+        let stat_names: Vec<&str> = available.iter().map(|stat| stat.name()).collect();
         let message = format!(
             "`{}` has no statistic `{}`{scope}",
             self.name.text, word.text
         );
-        let help = format!("available statistics{scope}: {}", known.join(", "));
+        let help = format!("available statistics{scope}: {}", stat_names.join(", "));
         Err(ThresholdError::new(word.range.clone(), message).help(help))
     }
 }
 
-fn tier_in_label(
+fn resolve_tier_label(
     label: &LabelMatcher,
     metric: &MetricDefinition,
 ) -> Result<OpLabel, ThresholdError> {
@@ -220,34 +222,37 @@ fn tier_in_label(
     Ok(OpLabel::Tier(tier))
 }
 
-fn op_in_label(label: &LabelMatcher, metric: &MetricDefinition) -> Result<OpLabel, ThresholdError> {
+fn resolve_op_label(
+    label: &LabelMatcher,
+    metric: &MetricDefinition,
+) -> Result<OpLabel, ThresholdError> {
     let name = &label.value;
     if let Some(&op) = metric.ops.iter().find(|op| op.name() == name) {
         return Ok(op);
     }
 
-    let known: Vec<&str> = metric.ops.iter().map(|op| op.name()).collect();
+    let op_names: Vec<&str> = metric.ops.iter().map(|op| op.name()).collect();
     let message = format!(
         "`{}` is not reported for the operation `{name}`",
         metric.name
     );
-    let help = suggestion(name, &known, "operations");
+    let help = suggestion(name, &op_names, "operations");
     Err(ThresholdError::new(label.value_range.clone(), message).help(help))
 }
 
 /// Whether the rows of this operation cover all writes of the case. Otherwise the other kinds of
 /// writes would dilute a threshold about this one.
-fn is_only_kind_of_write(op: OpLabel, context: &ThresholdContext) -> bool {
-    let mut performed = WRITE_KINDS.to_vec();
-    performed.retain(|&kind| performs(context, kind));
-    matches!(performed[..], [kind] if OpLabel::Op(kind) == op)
+fn is_only_write_kind(op: OpLabel, context: &ThresholdContext) -> bool {
+    let mut write_kinds = WRITE_KINDS.to_vec();
+    write_kinds.retain(|&kind| performs(context, kind));
+    matches!(write_kinds[..], [kind] if OpLabel::Op(kind) == op)
 }
 
 /// Removes the metrics about operations that the case does not have, unless none would remain:
 /// `error_rate` is no threshold for writes if nobody writes.
-fn keep_performed(metrics: &mut Vec<MetricKey>, context: &ThresholdContext) {
+fn drop_unused_ops(metrics: &mut Vec<MetricKey>, context: &ThresholdContext) {
     let is_performed = |metric: &MetricKey| {
-        metric.row_keys().iter().any(|measure| match measure.op {
+        metric.row_keys().iter().any(|key| match key.op {
             OpLabel::Op(kind) => performs(context, kind),
             _ => true,
         })
@@ -265,12 +270,12 @@ fn performs(context: &ThresholdContext, kind: OpKind) -> bool {
         return true;
     };
 
-    case.populations.iter().any(|clients| {
+    case.client_groups.iter().any(|group| {
         // The streams of traces and of flash crowds have mixes of their own.
-        clients.mix.share(kind) > 0.0
-            || clients
+        group.mix.fraction(kind) > 0.0
+            || group
                 .streams
                 .iter()
-                .any(|stream| stream.mix.share(kind) > 0.0)
+                .any(|stream| stream.mix.fraction(kind) > 0.0)
     })
 }

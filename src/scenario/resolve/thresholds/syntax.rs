@@ -134,11 +134,11 @@ impl<'t> Scanner<'t> {
     }
 
     /// The error "expected `what`". It points at the next character, or at the end of the text.
-    pub(super) fn expected_error(&self, what: &str) -> ThresholdError {
+    pub(super) fn expected_error(&self, expected: &str) -> ThresholdError {
         let length = self.rest().chars().next().map_or(0, char::len_utf8);
         ThresholdError::new(
             self.position..self.position + length,
-            format!("expected {what}"),
+            format!("expected {expected}"),
         )
     }
 
@@ -224,10 +224,10 @@ impl<'t> Scanner<'t> {
         self.take_while(|c| c.is_alphanumeric() || extra.contains(c))
     }
 
-    fn take_while(&mut self, accepts: impl Fn(char) -> bool) -> Lexeme<'t> {
+    fn take_while(&mut self, predicate: impl Fn(char) -> bool) -> Lexeme<'t> {
         self.skip_spaces();
         let rest = self.rest();
-        let length = rest.find(|c| !accepts(c)).unwrap_or(rest.len());
+        let length = rest.find(|c| !predicate(c)).unwrap_or(rest.len());
         self.take_bytes(length)
     }
 
@@ -285,7 +285,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spaces_are_kept_only_in_quotes() {
+    fn preserves_only_quoted_whitespace() {
         let text = " a{b =\n\"x  \\\" y\"}  <\t1 ms\n";
 
         assert_eq!(collapse_spaces(text), "a{b = \"x  \\\" y\"} < 1 ms");

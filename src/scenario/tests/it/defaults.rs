@@ -4,7 +4,7 @@ use indoc::formatdoc;
 
 use edgelag_test_support::lab::{trial, try_load};
 
-const THREE: &str = "replicas = ['SIN', 'FRA', 'IAD']";
+const THREE_REPLICAS: &str = "replicas = ['SIN', 'FRA', 'IAD']";
 
 fn scenario(namespace: &str) -> String {
     formatdoc! {"
@@ -47,7 +47,7 @@ fn short_forms_equal_long_forms() {
 }
 
 #[test]
-fn a_bare_policy_has_its_defaults() {
+fn bare_policy_uses_defaults() {
     for (name, parameters) in [
         ("quorum", "r = 2, w = 2"),
         ("primary-backup", "primary = 'SIN'"),
@@ -55,14 +55,14 @@ fn a_bare_policy_has_its_defaults() {
         ("multi-primary", ""),
     ] {
         assert_same_trial(
-            &format!("keys = 4; {THREE}; replication = '{name}'"),
-            &format!("keys = 4; {THREE}; replication.{name} = {{ {parameters} }}"),
+            &format!("keys = 4; {THREE_REPLICAS}; replication = '{name}'"),
+            &format!("keys = 4; {THREE_REPLICAS}; replication.{name} = {{ {parameters} }}"),
         );
     }
 }
 
 #[test]
-fn majorities_follow_n_and_the_scope() {
+fn default_majority_depends_on_n_and_scope() {
     let six = "keys = 4; replicas = ['SIN', 'NRT', 'HKG', 'FRA', 'AMS', 'LHR']";
     let local = "scope = 'local', regions = [['SIN', 'NRT', 'HKG'], ['FRA', 'AMS', 'LHR']]";
 
@@ -76,8 +76,9 @@ fn majorities_follow_n_and_the_scope() {
 }
 
 #[test]
-fn a_witness_does_not_lead_by_default() {
-    let consensus = format!("keys = 4; {THREE}; replication.consensus.witnesses = ['SIN']");
+fn default_leader_skips_witnesses() {
+    let consensus =
+        format!("keys = 4; {THREE_REPLICAS}; replication.consensus.witnesses = ['SIN']");
     assert_same_trial(
         &consensus,
         &format!("{consensus}; replication.consensus.leader = 'FRA'"),
@@ -85,12 +86,15 @@ fn a_witness_does_not_lead_by_default() {
 }
 
 #[test]
-fn what_has_no_obvious_default_is_an_error() {
-    assert_one_error(THREE, "missing key `replication`");
-    assert_one_error(&format!("{THREE}; replication = 'gossip'"), "needs a value");
+fn settings_without_obvious_default_are_required() {
+    assert_one_error(THREE_REPLICAS, "missing key `replication`");
+    assert_one_error(
+        &format!("{THREE_REPLICAS}; replication = 'gossip'"),
+        "needs a value",
+    );
     assert_one_error(
         &format!(
-            "{THREE}; replication.quorum = {{ scope = 'local', regions = [['SIN'], ['FRA', 'IAD']] }}"
+            "{THREE_REPLICAS}; replication.quorum = {{ scope = 'local', regions = [['SIN'], ['FRA', 'IAD']] }}"
         ),
         "a majority is 1 in one region and 2 in another",
     );
@@ -101,7 +105,7 @@ fn what_has_no_obvious_default_is_an_error() {
 }
 
 #[test]
-fn server_keys_without_an_effect_are_errors() {
+fn rejects_no_op_server_settings() {
     for (settings, expected) in [
         (
             "concurrency = 2",

@@ -2,7 +2,7 @@
 
 use snapbox::str;
 
-use edgelag_scenario::{self as scenario, SourceText, Workloads};
+use edgelag_scenario::{self as scenario, SourceText, WorkloadPolicy};
 use edgelag_test_support::snapshot::assert_text;
 
 const WORKLOAD: &str = r#"duration = "60s"
@@ -32,9 +32,9 @@ for = "5s"
 /// Compares the workload with itself after a replacement. Returns the error, if any.
 fn compare_with(replacements: &[(&str, &str)]) -> Result<(), String> {
     let mut other = WORKLOAD.to_owned();
-    for (written, replacement) in replacements {
-        assert!(other.contains(written), "{written}");
-        other = other.replace(written, replacement);
+    for (original, replacement) in replacements {
+        assert!(other.contains(original), "{original}");
+        other = other.replace(original, replacement);
     }
 
     let no_files = |_: &str| Err("there are no files here".to_owned());
@@ -45,13 +45,13 @@ fn compare_with(replacements: &[(&str, &str)]) -> Result<(), String> {
         bytes: text.as_bytes(),
         files: &no_files,
     });
-    scenario::load_side_by_side(&texts, &[], Workloads::Equal)
+    scenario::load_side_by_side(&texts, &[], WorkloadPolicy::Equal)
         .map(drop)
         .map_err(|error| error.to_string())
 }
 
 #[test]
-fn equal_workloads_may_be_written_differently() {
+fn equivalent_spellings_compare_equal() {
     #[track_caller]
     fn assert_equal(replacements: &[(&str, &str)]) {
         assert_eq!(compare_with(replacements), Ok(()));
@@ -77,14 +77,14 @@ fn equal_workloads_may_be_written_differently() {
 
 /// The error lists the keys that differ, with both values as written, and no others.
 #[test]
-fn differences_are_listed_as_written() {
+fn differences_are_quoted_verbatim() {
     let error = compare_with(&[
         ("\"22/s\"", "\"1380/min\""),
         ("\"7/min\"", "\"420/h\""),
         ("keys.count = 50", "keys.count = 5"),
     ]);
     let error = error.unwrap_err();
-    let listed: Vec<&str> = error
+    let differences: Vec<&str> = error
         .lines()
         .filter(|line| line.contains(" in `other`"))
         .collect();
@@ -94,15 +94,15 @@ fn differences_are_listed_as_written() {
          }` in `first`",
     ];
 
-    assert_eq!(listed.len(), expected.len(), "{error}");
-    for (line, expected) in listed.iter().zip(expected) {
+    assert_eq!(differences.len(), expected.len(), "{error}");
+    for (line, expected) in differences.iter().zip(expected) {
         assert!(line.ends_with(expected), "{line}");
     }
 }
 
 /// A group means what it contains.
 #[test]
-fn a_group_with_other_locations_is_a_difference() {
+fn detects_changed_group_membership() {
     let error = compare_with(&[(r#"["FRA", "SIN"]"#, r#"["SIN", "NRT"]"#)]).unwrap_err();
     assert_text(
         &error,

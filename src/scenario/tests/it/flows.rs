@@ -15,32 +15,32 @@ fn with_settings(text: &str, settings: &[&str]) -> Case {
 }
 
 /// The seconds for which the visitors' assets are kept.
-fn keep(case: &Case) -> f64 {
+fn keep_secs(case: &Case) -> f64 {
     let requirement = case.flows[1].steps[1].requirement.unwrap();
     requirement.keep.unwrap().as_secs_f64()
 }
 
-fn keeps(text: &str) -> Vec<f64> {
-    load(text).cases.iter().map(keep).collect()
+fn keep_secs_per_case(text: &str) -> Vec<f64> {
+    load(text).cases.iter().map(keep_secs).collect()
 }
 
 /// The seconds before time zero at which the clients of each namespace begin.
-fn leads(case: &Case) -> Vec<f64> {
+fn lead_times(case: &Case) -> Vec<f64> {
     let namespaces = case.namespaces.iter();
     namespaces
-        .map(|namespace| Time::ZERO.since(namespace.begins).as_secs_f64())
+        .map(|namespace| Time::ZERO.since(namespace.starts_at).as_secs_f64())
         .collect()
 }
 
 #[test]
-fn every_kind_of_path_reaches_a_step() {
+fn every_path_form_can_address_steps() {
     for path in [
         "client.visitors.steps.2.keep",
         "visitors.steps.2.keep",
         "keep",
     ] {
         let case = with_settings(UNCACHED_SITE, &[&format!("{path}=7s")]);
-        assert_eq!(keep(&case), 7.0, "{path}");
+        assert_eq!(keep_secs(&case), 7.0, "{path}");
     }
 
     for path in [
@@ -51,14 +51,14 @@ fn every_kind_of_path_reaches_a_step() {
             {UNCACHED_SITE}
             [sweep]
             {path} = ['2s', '3s']"};
-        assert_eq!(keeps(&sweep), [2.0, 3.0]);
+        assert_eq!(keep_secs_per_case(&sweep), [2.0, 3.0]);
 
         let variants = formatdoc! {"
             {UNCACHED_SITE}
             [variant.a]
             [variant.b]
             {path} = '3s'"};
-        assert_eq!(keeps(&variants), [1.0, 3.0]);
+        assert_eq!(keep_secs_per_case(&variants), [1.0, 3.0]);
     }
 
     let extending = indoc! {"
@@ -66,7 +66,7 @@ fn every_kind_of_path_reaches_a_step() {
         [client.visitors]
         steps.2.keep = '4s'"};
     assert_eq!(
-        keep(&load_with_file(extending, UNCACHED_SITE).cases[0]),
+        keep_secs(&load_with_file(extending, UNCACHED_SITE).cases[0]),
         4.0
     );
 }
@@ -74,10 +74,10 @@ fn every_kind_of_path_reaches_a_step() {
 /// Nothing of a preset's own operations may be left, not even its read-backs.
 #[test]
 #[ignore = "slow"]
-fn steps_replace_the_operations_of_every_preset() {
+fn steps_replace_preset_operations() {
     for preset in presets() {
         let base = load(&cards::workload(preset.name)).cases.remove(0);
-        let namespace = &base.namespaces[base.populations[0].namespace].name;
+        let namespace = &base.namespaces[base.client_groups[0].namespace].name;
         let name = preset.name;
         let text = formatdoc! {"
             extends = 'cards/{name}.toml'
@@ -85,8 +85,8 @@ fn steps_replace_the_operations_of_every_preset() {
         let case = &load(&text).cases[0];
 
         let steps = &case.flows[0].steps;
-        let write = &case.populations[steps[0].population];
-        let read = &case.populations[steps[1].population];
+        let write = &case.client_groups[steps[0].client_group];
+        let read = &case.client_groups[steps[1].client_group];
         assert_eq!(write.reads_per_second(), 0.0, "{name}");
         assert_eq!(read.writes_per_second(), 0.0, "{name}");
         assert!(read.reads_per_second() > 0.0, "{name}");
@@ -94,7 +94,7 @@ fn steps_replace_the_operations_of_every_preset() {
 }
 
 #[test]
-fn a_flow_can_be_turned_into_single_operations_and_back() {
+fn flow_converts_to_single_operations_and_back() {
     let single = [
         "client.visitors.steps=off",
         "client.visitors.namespace=pages",
@@ -102,14 +102,14 @@ fn a_flow_can_be_turned_into_single_operations_and_back() {
     ];
     let case = with_settings(UNCACHED_SITE, &single);
     assert_eq!(case.flows.len(), 1);
-    assert_eq!(case.populations[1].reads_per_second(), 7.0);
+    assert_eq!(case.client_groups[1].reads_per_second(), 7.0);
 
     let arrivals = "client.visitors.arrivals.poisson=3/s";
     let steps = "client.visitors.steps=[{ write = 'pages' }]";
     for flow in [[arrivals, steps], [steps, arrivals]] {
         let case = with_settings(UNCACHED_SITE, &[&single[..], &flow].concat());
-        assert!(case.populations[1].reads_per_second() == 0.0);
-        assert_eq!(case.populations[1].writes_per_second(), 3.0);
+        assert!(case.client_groups[1].reads_per_second() == 0.0);
+        assert_eq!(case.client_groups[1].writes_per_second(), 3.0);
     }
 }
 
@@ -124,7 +124,7 @@ fn flows_run_on_other_systems() {
 }
 
 #[test]
-fn a_read_that_silently_requires_nothing_is_pointed_out() {
+fn warns_when_read_implicitly_accepts_any_version() {
     assert_eq!(load(UNCACHED_SITE).warnings(), [""; 0]);
 
     let no_keep = UNCACHED_SITE.replace(r#", keep = "1s""#, "");
@@ -146,19 +146,19 @@ fn a_read_that_silently_requires_nothing_is_pointed_out() {
         ]
     );
 
-    let compared = load(&formatdoc! {"
+    let with_variants = load(&formatdoc! {"
         {separate}
         [variant.a]
         [variant.b]
         warmup = '1s'"});
-    assert_eq!(compared.warnings(), load(&separate).warnings());
+    assert_eq!(with_variants.warnings(), load(&separate).warnings());
 
-    let confirmed = ["client.visitors.steps.2.requires=nothing".to_owned()];
-    assert_eq!(load_with(&separate, &confirmed).warnings(), [""; 0]);
+    let confirmation = ["client.visitors.steps.2.requires=nothing".to_owned()];
+    assert_eq!(load_with(&separate, &confirmation).warnings(), [""; 0]);
 }
 
 #[test]
-fn a_misspelt_name_of_a_key_is_pointed_out() {
+fn warns_about_misspelled_key_name() {
     let settings = [
         "client.deploy.steps=[{ write = 'pages', key = 'index' }]",
         "client.visitors.steps=[{ read = 'pages', key = 'idnex' }, { read = 'pages', key = 'idnex' }]",
@@ -175,16 +175,16 @@ fn a_misspelt_name_of_a_key_is_pointed_out() {
 
 /// Users who read back what they wrote say nothing about which keys are read most.
 #[test]
-fn hot_writes_are_pointed_out_once_and_only_if_they_can_be_changed() {
+fn hot_write_warning_appears_once_and_only_if_actionable() {
     let skewed = UNCACHED_SITE.replace(
         "keys.count = 10",
         "keys = { count = 1000, popularity.zipf = 1.2 }",
     );
-    let swept = load(&format!("{skewed}[sweep]\nseed = [1, 2, 3]")).warnings();
-    assert_eq!(swept.len(), 1, "{swept:?}");
+    let warnings = load(&format!("{skewed}[sweep]\nseed = [1, 2, 3]")).warnings();
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(
-        swept[0].ends_with("(3 of 3 points, first: seed=1)"),
-        "{swept:?}"
+        warnings[0].ends_with("(3 of 3 points, first: seed=1)"),
+        "{warnings:?}"
     );
 
     for steps in [
@@ -200,7 +200,7 @@ fn hot_writes_are_pointed_out_once_and_only_if_they_can_be_changed() {
 }
 
 #[test]
-fn the_bursts_of_a_flow_are_one_incident() {
+fn flow_burst_is_one_incident() {
     let bursts =
         "client.visitors.arrivals={ bursts = { at = ['10s'], for = '5s', rate = '50/s' } }";
     let incidents =
@@ -213,41 +213,52 @@ fn the_bursts_of_a_flow_are_one_incident() {
 /// on: 5 a second. Without an early start it would be 2.5. The standard error is √(600) / 120 =
 /// 0.2.
 #[test]
-fn flows_are_under_way_at_time_zero() {
+fn flows_are_in_steady_state_at_time_zero() {
     // The counts are those of the first namespace.
     let text = UNCACHED_SITE.replace(
         r#"{ read = "pages" }, { read = "assets", keep = "1s" }"#,
         "{ read = 'assets' }, { read = 'pages', after = '30s' }",
     );
-    let rate = run(&text).each(reads).sum::<u64>() as f64 / 120.0;
+    let rate = run(&text).per_trial(reads).sum::<u64>() as f64 / 120.0;
     assert!((rate - 5.0).abs() < 0.8, "{rate}");
 }
 
 /// The settling time is the wait, or the TTL and one second for the lag. The network adds less than
 /// a second.
 #[test]
-fn only_the_namespaces_of_a_flow_begin_together() {
+fn only_flow_namespaces_share_start_time() {
     let text = formatdoc! {"
         {UNCACHED_SITE}[namespace.other]
         keys.count = 10
         replicas = ['IAD']
         replication.single = {{}}"};
     let cached = "namespace.pages.cache.edge.ttl=20s";
-    let waiting = "client.visitors.steps.2.after=30s";
-    let leads = |case: &_| leads(case).into_iter().map(f64::floor).collect::<Vec<_>>();
+    let long_delay = "client.visitors.steps.2.after=30s";
+    let lead_secs = |case: &_| {
+        lead_times(case)
+            .into_iter()
+            .map(f64::floor)
+            .collect::<Vec<_>>()
+    };
 
-    assert_eq!(leads(&with_settings(&text, &[])), [0.0; 3]);
+    assert_eq!(lead_secs(&with_settings(&text, &[])), [0.0; 3]);
     assert_eq!(
-        leads(&with_settings(&text, &[waiting, "warmup=30s"])),
+        lead_secs(&with_settings(&text, &[long_delay, "warmup=30s"])),
         [0.0; 3]
     );
 
-    let brief = "client.visitors.steps.2.after=500ms";
-    assert_eq!(leads(&with_settings(&text, &[brief])), [0.0; 3]);
-    assert_eq!(leads(&with_settings(&text, &[cached])), [21.0, 21.0, 0.0]);
-    assert_eq!(leads(&with_settings(&text, &[waiting])), [30.0, 30.0, 0.0]);
+    let short_delay = "client.visitors.steps.2.after=500ms";
+    assert_eq!(lead_secs(&with_settings(&text, &[short_delay])), [0.0; 3]);
     assert_eq!(
-        leads(&with_settings(&text, &[waiting, "start=cold"])),
+        lead_secs(&with_settings(&text, &[cached])),
+        [21.0, 21.0, 0.0]
+    );
+    assert_eq!(
+        lead_secs(&with_settings(&text, &[long_delay])),
+        [30.0, 30.0, 0.0]
+    );
+    assert_eq!(
+        lead_secs(&with_settings(&text, &[long_delay, "start=cold"])),
         [0.0; 3]
     );
 }

@@ -5,7 +5,7 @@ use edgelag_test_support::generator::Scenarios;
 
 /// Property tests only cover the policies that the generator produces.
 #[test]
-fn the_generator_produces_every_replication_policy() {
+fn generator_covers_all_replication_policies() {
     let schema = schemars::schema_for!(ReplicationSpec);
     let variants = schema.as_value()["oneOf"].as_array().unwrap();
     let mut missing: Vec<&str> = variants

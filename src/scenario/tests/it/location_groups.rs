@@ -59,7 +59,7 @@ error: the group `edges` cannot contain itself
 
 /// A fault in a territory hits every location that the scenario uses there, also replicas.
 #[test]
-fn territories_select_the_locations_of_the_scenario_in_them() {
+fn territory_selects_scenario_locations() {
     for region in ["europe", "Europe"] {
         let text = format!(
             "{TEXT}fault.f = {{ what.site-down.at = '{region}', start = '1s', for = '1s' }}\n"
@@ -83,7 +83,7 @@ fn territories_select_the_locations_of_the_scenario_in_them() {
 /// Each entry of a list gets the same share of the 9 operations per second. A territory divides its
 /// share among its cities, which become the default edges.
 #[test]
-fn clients_in_a_territory_are_at_its_cities() {
+fn territory_clients_expand_to_cities() {
     let text = TEXT
         .replace("locations.edges = ['FRA', 'SIN', 'LHR', 'JFK']", "")
         .replace(
@@ -97,7 +97,7 @@ fn clients_in_a_territory_are_at_its_cities() {
     );
 
     let case = &load(&text).cases[0];
-    let streams = &case.populations[0].streams;
+    let streams = &case.client_groups[0].streams;
     let in_japan: f64 = streams[..4].iter().map(|stream| stream.per_second).sum();
     assert!((in_japan - 6.0).abs() < 1e-9);
     assert!((streams[4].per_second - 3.0).abs() < 1e-9);
@@ -138,7 +138,7 @@ fn each_mistake_in_locations_gets_one_error() {
 /// Systems with a full copy at each edge follow the edges of the workload, also if only its clients
 /// name them.
 #[test]
-fn copies_at_each_edge_follow_the_workload() {
+fn edge_replicas_follow_workload() {
     for system in ["workers-kv-instant", "vercel-edge-config", "turso-embedded"] {
         for (edges, at) in [
             ("locations.edges = { top = 40 }", "'edges'"),
@@ -155,7 +155,7 @@ fn copies_at_each_edge_follow_the_workload() {
 
             let case = &load(&text).cases[0];
             let replicas = &case.namespaces[0].placement.at;
-            let edges = &case.populations[0].at;
+            let edges = &case.client_groups[0].at;
             assert_eq!(edges.len(), if at == "'edges'" { 40 } else { 2 });
             assert!(edges.iter().all(|edge| replicas.contains(edge)), "{system}");
         }

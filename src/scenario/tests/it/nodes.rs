@@ -10,10 +10,10 @@ use edgelag_test_support::lab::{load, millis, run, trial, try_load};
 use edgelag_test_support::snapshot::{Transcript, stored};
 
 const FIVE_NODES: &str = "{ Frankfurt = 3, Amsterdam = 2 }";
-const CONSTANT: &str = "network.rtt.constant = '20ms'";
+const CONSTANT_RTT: &str = "network.rtt.constant = '20ms'";
 
 /// Writers in Frankfurt. `more` holds further top-level keys.
-fn scenario(replicas: &str, replication: &str, more: &str) -> String {
+fn scenario(replicas: &str, replication: &str, extra_keys: &str) -> String {
     formatdoc! {"
         trials = 2
         duration = '10s'
@@ -21,12 +21,12 @@ fn scenario(replicas: &str, replication: &str, more: &str) -> String {
         namespace.kv.replicas = {replicas}
         namespace.kv.replication.{replication}
         client.app = {{ at = 'Frankfurt', namespace = 'kv', writes = '20/s' }}
-        {more}
+        {extra_keys}
     "}
 }
 
-fn case(replicas: &str, more: &str) -> Case {
-    let text = scenario(replicas, "multi-primary = {}", more);
+fn case(replicas: &str, extra_keys: &str) -> Case {
+    let text = scenario(replicas, "multi-primary = {}", extra_keys);
     load(&text).cases.remove(0)
 }
 
@@ -42,7 +42,7 @@ fn assert_write_millis(text: &str, expected: f64) {
 }
 
 #[test]
-fn counts_and_repeated_locations_give_nodes() {
+fn counts_and_repeated_locations_expand_to_nodes() {
     for (replicas, expected) in [
         (FIVE_NODES, "FRA.1 FRA.2 FRA.3 AMS.1 AMS.2"),
         ("['FRA', 'AMS', 'Frankfurt']", "FRA.1 FRA.2 AMS"),
@@ -55,16 +55,20 @@ fn counts_and_repeated_locations_give_nodes() {
 }
 
 #[test]
-fn a_count_of_one_is_a_plain_location() {
+fn single_node_equals_plain_location() {
     let policy = "consensus.leader = 'AMS'";
-    let listed = trial(&scenario("['FRA', 'AMS', 'LHR']", policy, ""));
-    let counted = trial(&scenario("{ FRA = 1, AMS = 1, LHR = 1 }", policy, ""));
-    assert!(listed.to_bytes() == counted.to_bytes());
+    let from_list = trial(&scenario("['FRA', 'AMS', 'LHR']", policy, ""));
+    let from_counts = trial(&scenario("{ FRA = 1, AMS = 1, LHR = 1 }", policy, ""));
+    assert!(from_list.to_bytes() == from_counts.to_bytes());
 }
 
 #[test]
-fn nodes_are_a_zone_apart_and_equally_near_everything_else() {
-    for network in ["", CONSTANT, "network.rtt.between.Frankfurt.AMS = '8ms'"] {
+fn nodes_are_one_zone_apart_and_share_remote_latency() {
+    for network in [
+        "",
+        CONSTANT_RTT,
+        "network.rtt.between.Frankfurt.AMS = '8ms'",
+    ] {
         let case = case(FIVE_NODES, network);
         let at = |name| find_location(&case.locations, name).unwrap();
         let round_trip = |from, to| case.network.base_round_trip(at(from), at(to));
@@ -81,44 +85,48 @@ fn nodes_are_a_zone_apart_and_equally_near_everything_else() {
 }
 
 #[test]
-fn clients_are_in_the_zone_of_the_first_node() {
+fn clients_share_zone_with_first_node() {
     for (primary, expected) in [("FRA.1", 0.0), ("FRA.3", 1.55)] {
         let policy = format!("primary-backup.primary = '{primary}'");
-        assert_write_millis(&scenario("{ FRA = 3 }", &policy, CONSTANT), expected);
+        assert_write_millis(&scenario("{ FRA = 3 }", &policy, CONSTANT_RTT), expected);
     }
 }
 
 /// A write takes one round trip to the leader, and one from there to the third-nearest of the five
 /// members.
 #[test]
-fn a_majority_needs_the_other_location_only_if_the_smaller_one_leads() {
+fn commit_crosses_locations_only_with_minority_leader() {
     let led_by = |leader: &str| format!("consensus.leader = '{leader}'");
-    let own = "locations.own = { Frankfurt = {}, dc2 = {} }";
+    let custom_locations = "locations.own = { Frankfurt = {}, dc2 = {} }";
     let repeated = "['Frankfurt', 'Frankfurt', 'Frankfurt', 'dc2', 'dc2']";
 
-    for network in [CONSTANT, "network.rtt.between.Frankfurt.dc2 = '20ms'"] {
-        let text = scenario(repeated, &led_by("dc2"), &format!("{own}\n{network}"));
+    for network in [CONSTANT_RTT, "network.rtt.between.Frankfurt.dc2 = '20ms'"] {
+        let text = scenario(
+            repeated,
+            &led_by("dc2"),
+            &format!("{custom_locations}\n{network}"),
+        );
         assert_write_millis(&text, 40.0);
     }
-    assert_write_millis(&scenario(FIVE_NODES, &led_by("AMS.2"), CONSTANT), 40.0);
-    assert_write_millis(&scenario(FIVE_NODES, &led_by("FRA"), CONSTANT), 1.55);
+    assert_write_millis(&scenario(FIVE_NODES, &led_by("AMS.2"), CONSTANT_RTT), 40.0);
+    assert_write_millis(&scenario(FIVE_NODES, &led_by("FRA"), CONSTANT_RTT), 1.55);
 }
 
 /// Without its learners, the group is the two nodes in Amsterdam.
 #[test]
-fn a_location_in_a_list_of_roles_means_all_its_nodes() {
+fn location_role_applies_to_all_nodes() {
     let policy = "consensus = { leader = 'Amsterdam', learners = ['Frankfurt'] }";
-    assert_write_millis(&scenario(FIVE_NODES, policy, CONSTANT), 21.55);
+    assert_write_millis(&scenario(FIVE_NODES, policy, CONSTANT_RTT), 21.55);
 }
 
 /// The coordinator waits for one other node of its location, or also for two nodes in Amsterdam.
 #[test]
-fn each_location_is_a_region_of_a_quorum() {
+fn quorum_regions_default_to_locations() {
     let text = |scope| {
         let policy = format!("quorum = {{ r = 2, w = 2, scope = '{scope}' }}");
         // Without this link, the latency would depend on the coordinator's zone.
         let link = "network.link = [{ legs = { request = '0s', response = '0s' } }]";
-        scenario(FIVE_NODES, &policy, &format!("{CONSTANT}\n{link}"))
+        scenario(FIVE_NODES, &policy, &format!("{CONSTANT_RTT}\n{link}"))
     };
     assert_write_millis(&text("local"), 1.55);
 
@@ -127,7 +135,7 @@ fn each_location_is_a_region_of_a_quorum() {
 }
 
 #[test]
-fn a_fault_in_a_location_hits_all_its_nodes() {
+fn location_fault_affects_all_nodes() {
     for (at, expected) in [
         ("Amsterdam", "AMS AMS.1 AMS.2"),
         ("Netherlands", "AMS AMS.1 AMS.2"),

@@ -7,13 +7,13 @@ use edgelag_scenario::{Scenario, Setting, load, presets};
 use edgelag_test_support::cards;
 use edgelag_test_support::fixtures::workloads::WORKLOAD;
 
-pub(super) fn loaded(text: &str, settings: &[Setting]) -> Result<Scenario, String> {
+pub(super) fn try_load_with(text: &str, settings: &[Setting]) -> Result<Scenario, String> {
     load("s.toml", text.as_bytes(), settings, &cards::open).map_err(|error| error.to_string())
 }
 
-fn on_preset(preset: &str, settings: &[Setting]) -> Scenario {
+fn load_preset(preset: &str, settings: &[Setting]) -> Scenario {
     let text = format!(r#"extends = "cards/{preset}.toml""#);
-    loaded(&text, settings).unwrap_or_else(|error| panic!("{preset}: {error}"))
+    try_load_with(&text, settings).unwrap_or_else(|error| panic!("{preset}: {error}"))
 }
 
 /// The value at a path in a case, as TOML.
@@ -36,8 +36,8 @@ fn on_two_systems() -> Setting {
 }
 
 #[test]
-fn equal_ttls_of_two_tiers_change_together() {
-    let scenario = on_preset("workers-kv", &[Setting::vary("ttl=30s,5min")]);
+fn equal_tier_ttls_vary_together() {
+    let scenario = load_preset("workers-kv", &[Setting::vary("ttl=30s,5min")]);
     assert_eq!(labels(&scenario), ["ttl=30s", "ttl=5min"]);
     for tier in ["edge", "upper"] {
         let path = format!("namespace.kv.cache.{tier}.ttl");
@@ -47,15 +47,15 @@ fn equal_ttls_of_two_tiers_change_together() {
 
 /// Workers KV has `namespace.kv.limits`, but no top-level `limits`.
 #[test]
-fn a_top_level_key_is_never_the_end_of_another() {
-    let scenario = on_preset("workers-kv", &[Setting::from_set("limits.cases=7")]);
+fn top_level_key_is_never_suffix_matched() {
+    let scenario = load_preset("workers-kv", &[Setting::from_set("limits.cases=7")]);
     assert_eq!(value(&scenario, 0, "limits.cases"), "7");
 }
 
 #[test]
-fn a_new_key_is_found_by_its_table() {
+fn new_key_resolves_through_parent_table() {
     let setting = Setting::from_set("edge.stale_if_error=1h");
-    let scenario = on_preset("workers-kv", &[setting]);
+    let scenario = load_preset("workers-kv", &[setting]);
     let path = "namespace.kv.cache.edge.stale_if_error";
     assert_eq!(value(&scenario, 0, path), "\"1h\"");
 }
@@ -76,13 +76,13 @@ fn values_can_be_lists_tables_and_ranges() {
             "ttl=1s ttl=2s ttl=3s",
         ),
     ] {
-        let scenario = on_preset("cdn-purge", &[Setting::vary(values)]);
+        let scenario = load_preset("cdn-purge", &[Setting::vary(values)]);
         assert_eq!(labels(&scenario).join(" "), expected);
     }
 }
 
 #[test]
-fn varied_values_replace_those_of_the_file() {
+fn vary_overrides_file_sweep() {
     for axis in [
         r#""namespace.kv.cache.edge.ttl" = ["1s", "2s"]"#,
         r#"namespace.kv.cache.edge.ttl = ["1s", "2s"]"#,
@@ -92,19 +92,19 @@ fn varied_values_replace_those_of_the_file() {
             extends = "cards/cdn-purge.toml"
             [sweep]
             {axis}"#};
-        let scenario = loaded(&text, &[Setting::vary("ttl=7s,8s,9s")]).unwrap();
+        let scenario = try_load_with(&text, &[Setting::vary("ttl=7s,8s,9s")]).unwrap();
         assert_eq!(labels(&scenario), ["ttl=7s", "ttl=8s", "ttl=9s"], "{axis}");
     }
 }
 
 #[track_caller]
-fn assert_is_varied_twice(settings: &[Setting]) {
-    let error = loaded("extends = 'cards/workers-kv.toml'", settings).unwrap_err();
+fn assert_varied_twice_error(settings: &[Setting]) {
+    let error = try_load_with("extends = 'cards/workers-kv.toml'", settings).unwrap_err();
     assert!(error.contains("is varied twice"), "{error}");
 }
 
 #[test]
-fn a_key_cannot_be_varied_twice_however_it_is_written() {
+fn rejects_key_varied_twice_under_any_spelling() {
     let spellings = [
         "edge.ttl",
         "cache.edge.ttl",
@@ -117,15 +117,15 @@ fn a_key_cannot_be_varied_twice_however_it_is_written() {
                 Setting::vary(format!("{first}=30s,60s")),
                 Setting::vary(format!("{second}=90s,2min")),
             ];
-            assert_is_varied_twice(&settings);
+            assert_varied_twice_error(&settings);
 
             settings.push(on_two_systems());
-            assert_is_varied_twice(&settings);
+            assert_varied_twice_error(&settings);
         }
     }
 
     let tiers = ["edge.ttl=30s,60s", "upper.ttl=30s,60s"].map(Setting::vary);
-    assert_eq!(on_preset("workers-kv", &tiers).cases.len(), 4);
+    assert_eq!(load_preset("workers-kv", &tiers).cases.len(), 4);
 }
 
 fn allows_ttl(adjustable: &str, ttl: &str) -> bool {
@@ -133,7 +133,7 @@ fn allows_ttl(adjustable: &str, ttl: &str) -> bool {
         Setting::from_set(format!("namespace.kv.limits.adjustable={adjustable}")),
         Setting::from_set(format!("ttl={ttl}")),
     ];
-    let scenario = on_preset("workers-kv", &settings);
+    let scenario = load_preset("workers-kv", &settings);
     !scenario
         .warnings()
         .join("\n")
@@ -142,30 +142,31 @@ fn allows_ttl(adjustable: &str, ttl: &str) -> bool {
 
 /// A service with a minimum TTL may still let reads bypass the cache.
 #[test]
-fn a_bypass_is_no_ttl_below_the_minimum() {
+fn bypass_is_exempt_from_minimum_ttl() {
     assert!(allows_ttl("['ttl', 'bypass']", "0s"));
     assert!(!allows_ttl("['ttl', 'bypass']", "1s"));
     assert!(!allows_ttl("['ttl']", "0s"));
 }
 
 #[test]
-fn a_key_that_no_system_has_is_an_error() {
+fn rejects_key_unknown_to_all_systems() {
     let on = on_two_systems();
     for setting in [Setting::vary("tll=1s,2s"), Setting::from_set("tll=1s")] {
-        let error = loaded(r#"extends = "cards/etcd.toml""#, &[setting, on.clone()]).unwrap_err();
+        let error =
+            try_load_with(r#"extends = "cards/etcd.toml""#, &[setting, on.clone()]).unwrap_err();
         assert!(error.contains("`tll`"), "{error}");
     }
 }
 
 #[test]
-fn likely_mistakes_in_options_lead_to_the_right_form() {
+fn common_option_mistakes_suggest_fixes() {
     let text = r#"extends = "cards/workers-kv.toml""#;
 
-    let new_key = loaded(text, &[Setting::from_set("timeout=1s")]).unwrap_err();
+    let new_key = try_load_with(text, &[Setting::from_set("timeout=1s")]).unwrap_err();
     assert!(new_key.contains("client.users.timeout"), "{new_key}");
 
     let settings = [Setting::vary("ttl=30s,60s"), Setting::minimize("ttl")];
-    let varied_key = loaded(text, &settings).unwrap_err();
+    let varied_key = try_load_with(text, &settings).unwrap_err();
     assert!(varied_key.contains("remove its list"), "{varied_key}");
 }
 
@@ -175,7 +176,11 @@ fn replica_locations(scenario: &Scenario) -> Vec<&str> {
     let placement = &case.namespaces[0].placement;
     let mut locations: Vec<&str> = placement
         .replicas()
-        .map(|replica| case.locations[placement.location_of(replica)].name.as_str())
+        .map(|replica| {
+            case.locations[placement.enclosing_location(replica)]
+                .name
+                .as_str()
+        })
         .collect();
     locations.dedup();
     locations
@@ -186,22 +191,22 @@ fn replica_locations(scenario: &Scenario) -> Vec<&str> {
 /// says what differs. The first location always has one.
 #[test]
 #[ignore = "slow"]
-fn every_system_moves_to_the_regions_or_says_why_not() {
+fn regions_relocates_every_preset_or_explains_mismatch() {
     const LOCATIONS: [&str; 5] = ["SYD", "aws:sa-east-1", "JNB", "BOM", "MAD"];
 
-    let mut refused = Vec::new();
+    let mut errors = Vec::new();
     for preset in presets() {
         for count in [1, 2, 3, 5] {
             let locations = &LOCATIONS[..count];
             let on = Setting::on(&[preset.name]);
-            let scenario = match loaded(
+            let scenario = match try_load_with(
                 &WORKLOAD.replace("preferences", "kv"),
                 &[regions(&locations.join(",")), on],
             ) {
                 Ok(scenario) => scenario,
                 Err(error) => {
                     let message = error.lines().next().unwrap_or_default();
-                    refused.push(format!("{} in {count}: {message}", preset.name));
+                    errors.push(format!("{} in {count}: {message}", preset.name));
                     continue;
                 }
             };
@@ -209,16 +214,16 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
             let replicas = replica_locations(&scenario);
             assert_eq!(replicas[0], locations[0], "{}", preset.name);
 
-            let fits = replicas == locations;
+            let is_exact_match = replicas == locations;
             let has_note = scenario.notes.iter().any(|note| note.starts_with("`kv`"));
-            assert_eq!(fits, !has_note, "{}: {replicas:?}", preset.name);
+            assert_eq!(is_exact_match, !has_note, "{}: {replicas:?}", preset.name);
         }
     }
 
     // A single location cannot hold what needs a second region; that is an error, not a silent
     // change.
-    refused.retain(|refusal| !refusal.contains(" in 1: "));
-    assert!(refused.is_empty(), "{refused:#?}");
+    errors.retain(|error| !error.contains(" in 1: "));
+    assert!(errors.is_empty(), "{errors:#?}");
 }
 
 /// A setting of the replication policy in the first case, as TOML.
@@ -227,22 +232,22 @@ fn replication(scenario: &Scenario, key: &str) -> String {
 }
 
 #[test]
-fn leaders_nodes_and_quorums_move_with_the_replicas() {
+fn leaders_nodes_and_quorums_move_with_replicas() {
     let five = regions("SYD,GRU,JNB,BOM,MAD");
 
     let with_leader =
         "extends = 'cards/etcd.toml'\nnamespace.kv.replication.consensus.leader = 'ORD'";
-    let etcd = loaded(with_leader, std::slice::from_ref(&five)).unwrap();
+    let etcd = try_load_with(with_leader, std::slice::from_ref(&five)).unwrap();
     assert_eq!(replication(&etcd, "consensus.leader"), "\"SYD\"");
 
     // Two of three is a majority, so it becomes three of five.
     let with_w =
         |preset| format!("extends = 'cards/{preset}.toml'\nnamespace.kv.replication.quorum.w = 2");
-    let dynamo = loaded(&with_w("dynamo-quorum"), &[five]).unwrap();
+    let dynamo = try_load_with(&with_w("dynamo-quorum"), &[five]).unwrap();
     assert_eq!(replication(&dynamo, "quorum.n"), "5");
     assert_eq!(replication(&dynamo, "quorum.w"), "3");
 
-    let cassandra = loaded(
+    let cassandra = try_load_with(
         &with_w("cassandra-local-quorum"),
         &[regions("Sydney,gru,JNB")],
     )
@@ -259,27 +264,27 @@ fn leaders_nodes_and_quorums_move_with_the_replicas() {
         namespace.kv.replicas = { IAD = 2, SJC = 1 }
         namespace.kv.replication.consensus.witnesses = ['IAD.2']
         client.users = { at = 'IAD', reads = '9/s', writes = '1/s' }"};
-    let moved = loaded(witness_node, &[regions("SYD,GRU")]).unwrap();
+    let moved = try_load_with(witness_node, &[regions("SYD,GRU")]).unwrap();
     assert_eq!(replication(&moved, "consensus.witnesses"), r#"["SYD.2"]"#);
-    let witness = on_preset("spanner", &[regions("SYD,GRU,JNB")]);
+    let witness = load_preset("spanner", &[regions("SYD,GRU,JNB")]);
     assert_eq!(replication(&witness, "consensus.witnesses"), r#"["JNB"]"#);
 
     // Service times that are given by location.
-    let by_place = indoc! {"
+    let per_location = indoc! {"
         extends = 'cards/postgres-async.toml'
         site.store = { at = ['IAD', 'FRA', 'SIN'], service = '1ms' }"};
-    let postgres = loaded(by_place, &[regions("SYD,GRU")]).unwrap();
+    let postgres = try_load_with(per_location, &[regions("SYD,GRU")]).unwrap();
     assert_eq!(value(&postgres, 0, "site.store.at"), r#"["SYD", "GRU"]"#);
 }
 
 /// Everything about a case, except where in the text its values were written.
-pub(crate) fn described(case: &Case) -> String {
+pub(crate) fn debug_without_spans(case: &Case) -> String {
     let text = format!("{case:?}");
     let mut parts = text.split("span: ");
     let first = parts.next().unwrap_or_default();
-    let is_of_range = |c: char| c.is_ascii_digit() || c == '.';
+    let is_range_char = |c: char| c.is_ascii_digit() || c == '.';
     first.to_owned()
         + &parts
-            .map(|part| part.trim_start_matches(is_of_range))
+            .map(|part| part.trim_start_matches(is_range_char))
             .collect::<String>()
 }

@@ -6,10 +6,10 @@ use indoc::indoc;
 use toml::{Table, Value};
 
 use edgelag_scenario::{Files, Setting, load, merged_toml_with_sources};
-use edgelag_test_support::generator::{Sample, Scenarios};
+use edgelag_test_support::generator::{GeneratedScenario, Scenarios};
 use edgelag_test_support::lab;
 
-use super::options::{described, labels, loaded, value};
+use super::options::{debug_without_spans, labels, try_load_with, value};
 
 const BASE: &str = indoc! {"
     duration = '60s'
@@ -71,7 +71,7 @@ fn routes(key: &str, value: &str) -> Vec<Route> {
 
 /// Asserts that all routes give the same case, or that all fail. Returns the merged scenario.
 #[track_caller]
-fn merged_by_every_route(base: &str, key: &str, value: &str, other_files: &Files) -> Option<Table> {
+fn assert_routes_agree(base: &str, key: &str, value: &str, other_files: &Files) -> Option<Table> {
     let files = |name: &str| match name {
         "base.toml" => Ok(base.into()),
         _ => other_files(name),
@@ -91,7 +91,7 @@ fn merged_by_every_route(base: &str, key: &str, value: &str, other_files: &Files
             case.label.clear();
             // The cases of a run share its limit on operations.
             case.limits.operations = 0;
-            described(&case)
+            debug_without_spans(&case)
         });
 
         let error = result.as_ref().err().map(ToString::to_string);
@@ -107,7 +107,7 @@ fn merged_by_every_route(base: &str, key: &str, value: &str, other_files: &Files
     merged
 }
 
-fn at<'t>(table: &'t Table, path: &str) -> Option<&'t Value> {
+fn lookup<'t>(table: &'t Table, path: &str) -> Option<&'t Value> {
     let (first, rest) = path.split_once('.').unwrap_or((path, ""));
     let inner = rest.split('.').filter(|key| !key.is_empty());
     inner.fold(table.get(first), |value, key| value?.get(key))
@@ -173,15 +173,19 @@ fn tables_merge_and_everything_else_replaces() {
         ("client.users.mix", "{ read = 1 }", "", "{ read = 1 }"),
         ("fault", "{}", "", "{}"),
     ] {
-        let merged = merged_by_every_route(BASE, key, value, &no_files).expect(key);
+        let merged = assert_routes_agree(BASE, key, value, &no_files).expect(key);
         let expected: Table = format!("value = {expected}").parse().unwrap();
         let path = if path.is_empty() { key } else { path };
-        assert_eq!(at(&merged, path), expected.get("value"), "{key} = {value}");
+        assert_eq!(
+            lookup(&merged, path),
+            expected.get("value"),
+            "{key} = {value}"
+        );
     }
 }
 
 /// The settings of a generated scenario, without those that variants cannot change.
-fn assignments(sample: &Sample) -> Vec<(String, String)> {
+fn assignments(sample: &GeneratedScenario) -> Vec<(String, String)> {
     let text = sample.text();
     let pairs = text.lines().filter_map(|line| line.split_once(" = "));
     pairs
@@ -194,13 +198,12 @@ fn assignments(sample: &Sample) -> Vec<(String, String)> {
 
 /// Each scenario is edited with settings of the one before it.
 #[test]
-fn an_edit_gives_the_same_case_by_every_route() {
+fn routes_agree_on_random_edits() {
     let mut edits: Vec<(String, String)> = Vec::new();
     let mut valid = 0;
     Scenarios::all_settings().check(25, |sample| {
         for (key, value) in edits.iter().skip(sample.text().len() % 7).step_by(7) {
-            let merged =
-                merged_by_every_route(&sample.text(), key, value, &|name| sample.open(name));
+            let merged = assert_routes_agree(&sample.text(), key, value, &|name| sample.open(name));
             valid += usize::from(merged.is_some());
         }
         edits = assignments(sample);
@@ -218,12 +221,12 @@ fn key_names() -> Vec<String> {
                 .flatten()
                 .map(|(key, _)| key.clone()),
         );
-        let of_object = schema
+        let object_values = schema
             .as_object()
             .into_iter()
             .flat_map(serde_json::Map::values);
-        for part in of_object.chain(schema.as_array().into_iter().flatten()) {
-            collect(part, names);
+        for child in object_values.chain(schema.as_array().into_iter().flatten()) {
+            collect(child, names);
         }
     }
 
@@ -236,7 +239,7 @@ fn key_names() -> Vec<String> {
 }
 
 /// The scenario with its first table in `section` called `name`. References to it stay as they are.
-fn renamed(mut scenario: Table, section: &str, old: &str, name: &str) -> Table {
+fn rename_table(mut scenario: Table, section: &str, old: &str, name: &str) -> Table {
     if let Some(Value::Table(tables)) = scenario.get_mut(section)
         && let Some(table) = tables.remove(old)
     {
@@ -246,21 +249,21 @@ fn renamed(mut scenario: Table, section: &str, old: &str, name: &str) -> Table {
 }
 
 /// The `upper` scenario merged into the `lower` one, and then changed by a short key.
-fn merged(lower: &Table, upper: &Table) -> Option<Table> {
-    let text = format!("extends = 'base.toml'\n{upper}");
-    let lower = lower.to_string();
+fn merge(parent: &Table, child: &Table) -> Option<Table> {
+    let text = format!("extends = 'base.toml'\n{child}");
+    let parent = parent.to_string();
     let settings = [Setting::from_set("existing=0.5")];
     let merged = merged_toml_with_sources("s.toml", text.as_bytes(), &settings, &|_| {
-        Ok(lower.as_str().into())
+        Ok(parent.as_str().into())
     });
     Some(merged.ok()?.parse().unwrap())
 }
 
 /// Asserts that it does not matter whether a table is renamed before or after two scenarios merge.
-fn assert_renaming_commutes(lower: &Table, upper: &Table, name: &str) -> bool {
-    let before = merged(lower, upper);
+fn assert_renaming_commutes(parent: &Table, child: &Table, name: &str) -> bool {
+    let before = merge(parent, child);
     for section in ["client", "namespace", "fault"] {
-        let tables = lower.get(section).and_then(Value::as_table);
+        let tables = parent.get(section).and_then(Value::as_table);
         let Some(old) = tables.and_then(|tables| tables.keys().next()) else {
             continue;
         };
@@ -269,12 +272,12 @@ fn assert_renaming_commutes(lower: &Table, upper: &Table, name: &str) -> bool {
                 .get(section)
                 .is_some_and(|tables| tables.get(name).is_some())
         };
-        if is_taken(lower) || is_taken(upper) {
+        if is_taken(parent) || is_taken(child) {
             continue;
         }
 
-        let rename = |scenario: &Table| renamed(scenario.clone(), section, old, name);
-        let after = merged(&rename(lower), &rename(upper));
+        let rename = |scenario: &Table| rename_table(scenario.clone(), section, old, name);
+        let after = merge(&rename(parent), &rename(child));
         assert_eq!(after, before.as_ref().map(rename), "{section}.{name}");
     }
     before.is_some()
@@ -283,8 +286,8 @@ fn assert_renaming_commutes(lower: &Table, upper: &Table, name: &str) -> bool {
 /// A client called `site` once made `mix` merge instead of replace.
 #[test]
 #[ignore = "slow"]
-fn no_key_is_special_as_a_name() {
-    let upper = indoc! {"
+fn schema_keys_are_safe_as_table_names() {
+    let child = indoc! {"
         namespace.kv = { replication.gossip = {}, cache.edge.ttl = '1s' }
         client.users = { mix = { read = 1 }, arrivals.every = '1s' }
         fault.down.what.site-slow = { at = 'FRA', factor = 2 }
@@ -292,34 +295,34 @@ fn no_key_is_special_as_a_name() {
     for name in key_names() {
         assert!(assert_renaming_commutes(
             &BASE.parse().unwrap(),
-            &upper.parse().unwrap(),
+            &child.parse().unwrap(),
             &name
         ));
     }
 }
 
 #[test]
-fn names_do_not_change_how_random_scenarios_merge() {
+fn renaming_commutes_with_random_merges() {
     let names = key_names();
-    let mut upper = Table::new();
+    let mut child = Table::new();
     let mut valid = 0;
     Scenarios::all_settings().check(30, |sample| {
         let text = sample.text();
-        let lower: Table = text.parse().unwrap();
+        let parent: Table = text.parse().unwrap();
         valid += usize::from(assert_renaming_commutes(
-            &lower,
-            &upper,
+            &parent,
+            &child,
             &names[text.len() % names.len()],
         ));
-        upper = lower;
+        child = parent;
     });
     assert!(valid > 10, "{valid}");
 }
 
 /// A key with one letter doubled gets a single error, and pasting its suggestion fixes the file.
 #[test]
-fn a_misspelled_key_gets_one_error_whose_suggestion_works() {
-    let mut corrected = 0;
+fn misspelled_key_gets_one_error_with_correct_suggestion() {
+    let mut corrections = 0;
     Scenarios::all_settings().check(40, |sample| {
         let text = sample.text();
         let settings = assignments(sample);
@@ -343,9 +346,9 @@ fn a_misspelled_key_gets_one_error_whose_suggestion_works() {
             error.contains(&format!("did you mean `{last}`?")),
             "{error}"
         );
-        corrected += 1;
+        corrections += 1;
     });
-    assert!(corrected > 20, "{corrected}");
+    assert!(corrections > 20, "{corrections}");
 }
 
 #[test]
@@ -373,7 +376,7 @@ fn later_layers_win() {
 }
 
 #[test]
-fn cases_are_the_product_of_variants_and_axes() {
+fn cases_are_cross_product_of_variants_and_axes() {
     let text = format!("{BASE}[variant.a]\n[variant.b]\nttl = '1s'\n[sweep]\nw = '2..3'");
     let scenario = lab::load(&text);
     assert_eq!(labels(&scenario), ["a w=2", "a w=3", "b w=2", "b w=3"]);
@@ -386,25 +389,25 @@ fn cases_are_the_product_of_variants_and_axes() {
 
 /// `why` loads a run again from the text that is stored with its results.
 #[test]
-fn the_merged_text_of_a_sweep_has_the_same_cases() {
+fn merged_sweep_toml_round_trips() {
     let text = format!("{BASE}[sweep]\nttl = ['1s', '2s']\nnegative = [true, false]");
     let flags = [Setting::vary("r=1..2"), Setting::from_set("negative=true")];
-    let scenario = loaded(&text, &flags).unwrap();
+    let scenario = try_load_with(&text, &flags).unwrap();
 
     assert_eq!(
         labels(&scenario),
         ["ttl=1s r=1", "ttl=1s r=2", "ttl=2s r=1", "ttl=2s r=2"]
     );
-    let again = lab::load(&scenario.merged_toml);
+    let reloaded = lab::load(&scenario.merged_toml);
     assert_eq!(
-        format!("{:?}", again.cases),
+        format!("{:?}", reloaded.cases),
         format!("{:?}", scenario.cases)
     );
 }
 
 /// Each of these would silently mean something other than it seems to.
 #[test]
-fn misleading_edits_are_errors() {
+fn rejects_misleading_edits() {
     let sweep = "[sweep]\n'cache.edge' = [{ ttl = '1s', coalesce = true }, { ttl = '2s', coalesce = false }]";
     for (lines, flag, expected) in [
         ("", "mix.write=0.1", "`mix` can only be changed as a whole"),
@@ -419,13 +422,14 @@ fn misleading_edits_are_errors() {
         ("", "reads=5/s", "`mix`"),
         (sweep, "ttl=5s", "which the sweep varies"),
     ] {
-        let error = loaded(&format!("{BASE}{lines}"), &[Setting::from_set(flag)]).unwrap_err();
+        let error =
+            try_load_with(&format!("{BASE}{lines}"), &[Setting::from_set(flag)]).unwrap_err();
         assert!(error.contains(expected), "{flag}: {error}");
     }
 }
 
 #[test]
-fn errors_point_to_the_layer_that_causes_them() {
+fn errors_point_to_originating_layer() {
     let parent = BASE.replace("ttl = '10s'", "ttl = 10");
     let text = "extends = 'base.toml'\n\nclient.users.timeout = true";
     let flags = [Setting::from_set("w=many")];

@@ -26,14 +26,14 @@ namespace = "kv"
 
 /// The messages about an invalid scenario.
 #[track_caller]
-fn errors_of(text: &str) -> String {
+fn load_errors(text: &str) -> String {
     try_load(text, "time,key\n1,a\n").expect_err("the scenario is invalid")
 }
 
 #[track_caller]
-fn assert_close(found: f64, expected: f64) {
+fn assert_close(actual: f64, expected: f64) {
     assert!(
-        (found - expected).abs() <= 1e-9 * expected.abs(),
-        "{found} instead of {expected}"
+        (actual - expected).abs() <= 1e-9 * expected.abs(),
+        "{actual} instead of {expected}"
     );
 }

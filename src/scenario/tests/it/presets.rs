@@ -6,7 +6,7 @@ mod databases;
 mod edge_stores;
 mod limits;
 mod objects_and_tables;
-mod own_servers;
+mod self_hosted;
 mod sources;
 mod workers_kv;
 
@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Preset, Scenario, Setting};
 use edgelag_test_support::cards;
-use edgelag_test_support::lab::{self, Finding};
+use edgelag_test_support::lab::{self, CaseResult};
 
 fn load(preset: &Preset, settings: &[&str]) -> Scenario {
     let settings: Vec<_> = settings
@@ -28,21 +28,21 @@ fn load(preset: &Preset, settings: &[&str]) -> Scenario {
 }
 
 fn find(name: &str) -> &'static Preset {
-    let found = scenario::presets()
+    let preset = scenario::presets()
         .iter()
         .find(|preset| preset.name == name);
-    found.unwrap_or_else(|| panic!("no preset `{name}`"))
+    preset.unwrap_or_else(|| panic!("no preset `{name}`"))
 }
 
 /// The results of a preset with settings.
-fn show(name: &str, settings: &[&str]) -> Finding {
+fn run_preset(name: &str, settings: &[&str]) -> CaseResult {
     lab::run_all(&load(find(name), settings))
         .pop()
         .expect("a preset has a case")
 }
 
 #[test]
-fn each_runs() {
+fn every_preset_runs() {
     for preset in scenario::presets() {
         let mut settings = vec![
             "trials=2",
@@ -56,14 +56,14 @@ fn each_runs() {
         }
 
         let scenario = load(preset, &settings);
-        let outcomes = lab::outcomes(&scenario);
-        for trial in &outcomes[0].trials {
-            let all = &trial.namespaces[0].all;
-            let of: u64 = OpKind::ALL
+        let case_trials = lab::run_cases(&scenario);
+        for trial in &case_trials[0].trials {
+            let counters = &trial.namespaces[0].all;
+            let op_count: u64 = OpKind::ALL
                 .into_iter()
-                .map(|op| all.op(op).latency.count())
+                .map(|op| counters.op(op).latency.count())
                 .sum();
-            assert!(of > 10, "{}: {of} operations", preset.name);
+            assert!(op_count > 10, "{}: {op_count} operations", preset.name);
         }
     }
 }
@@ -72,16 +72,16 @@ fn each_runs() {
 /// a write 1 s and less than 200 ms of network delay after its commit. The lag of the preset takes
 /// at most 6 ms.
 #[test]
-fn another_distribution_replaces_that_of_the_preset() {
+fn override_replaces_preset_distribution() {
     let settings = [
         "trials=1",
         "duration=40s",
         "namespace.kv.replication.primary-backup.lag.constant='1s'",
     ];
-    let last = show("redis-replicas", &settings)
+    let staleness = run_preset("redis-replicas", &settings)
         .read("staleness", "p50")
         .value;
-    assert!((1.0..1.2).contains(&last), "{last} s");
+    assert!((1.0..1.2).contains(&staleness), "{staleness} s");
 }
 
 /// The systems in the table of published configurations, and their presets.
@@ -129,7 +129,7 @@ const SYSTEMS: &[(&str, &[&str])] = &[
 ];
 
 #[test]
-fn every_system_has_a_preset() {
+fn every_system_has_preset() {
     let mut uses: BTreeMap<&str, u32> = scenario::presets()
         .iter()
         .map(|preset| (preset.name, 0))
@@ -166,11 +166,11 @@ fn writes_are_visible_everywhere_within_published_limits() {
     ];
 
     for (name, limit) in limits {
-        let found = show(name, &["trials=1"]);
-        let last = found.read("staleness", "p99").value;
+        let result = run_preset(name, &["trials=1"]);
+        let staleness = result.read("staleness", "p99").value;
         assert!(
-            last <= limit && last > 0.01 * limit,
-            "{name}: {last} s, of at most {limit} s"
+            staleness <= limit && staleness > 0.01 * limit,
+            "{name}: {staleness} s, of at most {limit} s"
         );
     }
 }
@@ -180,7 +180,7 @@ fn writes_are_visible_everywhere_within_published_limits() {
 #[test]
 #[ignore = "slow"]
 fn most_writes_are_visible_within_typical_times() {
-    let usual = [
+    let typical_times = [
         // "Usually within 1 second".
         ("dynamodb-mrec", 1.0, 0.8),
         // "Typically less than a second".
@@ -189,46 +189,48 @@ fn most_writes_are_visible_within_typical_times() {
         ("mysql-replicas", 1.0, 0.95),
     ];
 
-    for (name, after, least) in usual {
-        let found = show(name, &["trials=1"]);
-        let early = seen(&found, 0.01 * after);
-        let then = seen(&found, after);
+    for (name, typical_secs, min_fraction) in typical_times {
+        let result = run_preset(name, &["trials=1"]);
+        let early_fraction = visible_fraction(&result, 0.01 * typical_secs);
+        let fraction = visible_fraction(&result, typical_secs);
         assert!(
-            then >= least && early < least,
-            "{name}: {early}, and {then} after {after} s"
+            fraction >= min_fraction && early_fraction < min_fraction,
+            "{name}: {early_fraction}, and {fraction} after {typical_secs} s"
         );
     }
 }
 
 /// The share of pairs of write and location that serve the write this many seconds after its
 /// commit.
-fn seen(found: &Finding, after: f64) -> f64 {
-    let reached = found
+fn visible_fraction(result: &CaseResult, elapsed_secs: f64) -> f64 {
+    let last_point = result
         .curves
         .propagation
         .iter()
-        .rfind(|point| point.at <= after);
-    reached.map_or(0.0, |point| point.estimate.value)
+        .rfind(|point| point.at <= elapsed_secs);
+    last_point.map_or(0.0, |point| point.estimate.value)
 }
 
 /// TAO, USENIX ATC 2013: the lag of a replica is below 1 s for 85% of the time, 3 s for 99%, 10 s
 /// for 99.8%. These shares of 15,000 writes at two replicas must have arrived by then, and few
 /// more.
 #[test]
-fn primary_backup_lags_as_published() {
+fn primary_backup_lag_matches_tao() {
     let settings = [
         "trials=5",
         "locations.edges=['SJC', 'FRA']",
         "namespace.kv.replicas=['IAD', 'SJC', 'FRA']",
         "client.users.mix={ read = 0.998, write = 0.002 }",
     ];
-    let found = show("primary-backup", &settings);
-    for (after, share, most) in [(1.0, 0.85, 0.88), (3.0, 0.99, 0.993), (10.0, 0.998, 0.9995)] {
-        let seen = seen(&found, after);
-        let error = 4.0 * (share * (1.0 - share) / 15_000.0_f64).sqrt();
+    let result = run_preset("primary-backup", &settings);
+    for (elapsed_secs, expected, upper_bound) in
+        [(1.0, 0.85, 0.88), (3.0, 0.99, 0.993), (10.0, 0.998, 0.9995)]
+    {
+        let actual = visible_fraction(&result, elapsed_secs);
+        let tolerance = 4.0 * (expected * (1.0 - expected) / 15_000.0_f64).sqrt();
         assert!(
-            (share - error..most + error).contains(&seen),
-            "{seen} after {after} s"
+            (expected - tolerance..upper_bound + tolerance).contains(&actual),
+            "{actual} after {elapsed_secs} s"
         );
     }
 }
@@ -237,12 +239,12 @@ fn primary_backup_lags_as_published() {
 /// reproduce this share during the outage.
 #[test]
 #[ignore = "slow"]
-fn the_outage_reproduces_the_published_failure_rate() {
-    let found = lab::run(include_str!(
+fn kv_outage_reproduces_published_error_rate() {
+    let result = lab::run(include_str!(
         "../../../../scenarios/kv-outage-2025-06-12.toml"
     ));
-    let failed = found.read("error_rate", "rate").value;
-    assert!((failed - 0.9022).abs() < 0.01, "{failed}");
+    let error_rate = result.read("error_rate", "rate").value;
+    assert!((error_rate - 0.9022).abs() < 0.01, "{error_rate}");
 }
 
 /// Published limits of latency in milliseconds, at p50 or another percentile.
@@ -258,7 +260,7 @@ fn read_latencies_match_published_limits() {
     ];
 
     for (name, stat, limit) in limits {
-        let latency = 1e3 * show(name, &["trials=1"]).read("latency", stat).value;
+        let latency = 1e3 * run_preset(name, &["trials=1"]).read("latency", stat).value;
         assert!(
             latency <= limit && latency > 0.1 * limit,
             "{name} {stat}: {latency} ms, of at most {limit} ms"
@@ -271,11 +273,11 @@ fn read_latencies_match_published_limits() {
 #[test]
 #[ignore = "slow"]
 fn purge_times_match_published_values() {
-    let cloudflare = show("cdn-purge", &["trials=20"]);
+    let cloudflare = run_preset("cdn-purge", &["trials=20"]);
     let median = 1e3 * cloudflare.read("staleness", "p50").value;
     assert!((100.0..150.0).contains(&median), "{median} ms");
 
-    let fastly = show("cdn-purge-fastly", &["trials=20"]);
+    let fastly = run_preset("cdn-purge-fastly", &["trials=20"]);
     let mean = 1e3 * fastly.read("staleness", "mean").value;
     assert!((140.0..160.0).contains(&mean), "{mean} ms");
 }
@@ -283,12 +285,12 @@ fn purge_times_match_published_values() {
 /// Users with a token never see an older state than before.
 #[test]
 #[ignore = "slow"]
-fn tokens_keep_sessions() {
+fn tokens_preserve_session_guarantees() {
     for name in ["cosmos-session", "d1-replicas", "zookeeper"] {
-        let found = show(name, &["trials=2", "client.users.sessions.users=3"]);
+        let result = run_preset(name, &["trials=2", "client.users.sessions.users=3"]);
         for guarantee in ["read_your_writes_violations", "monotonic_reads_violations"] {
             assert_eq!(
-                found.read(guarantee, "rate").value,
+                result.read(guarantee, "rate").value,
                 0.0,
                 "{name}: {guarantee}"
             );
@@ -296,17 +298,17 @@ fn tokens_keep_sessions() {
     }
 
     // Without tokens there are violations.
-    let found = show(
+    let result = run_preset(
         "primary-backup",
         &["trials=2", "client.users.sessions.users=3"],
     );
-    assert!(found.read("read_your_writes_violations", "rate").value > 0.001);
+    assert!(result.read("read_your_writes_violations", "rate").value > 0.001);
 }
 
 /// Updates with compare-and-set: nearly all succeed, some after retries, and none is lost.
 #[test]
-fn updates_with_compare_and_set_succeed() {
-    let found = show("dynamodb-mrsc", &["trials=2", "namespace.kv.keys.count=10"]);
-    let taken = found.availability("update").value;
-    assert!(taken > 0.5, "{taken}");
+fn compare_and_set_updates_succeed() {
+    let result = run_preset("dynamodb-mrsc", &["trials=2", "namespace.kv.keys.count=10"]);
+    let success_rate = result.availability("update").value;
+    assert!(success_rate > 0.5, "{success_rate}");
 }

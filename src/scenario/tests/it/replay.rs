@@ -31,7 +31,7 @@ fn history(scenario: &Scenario) -> History {
 }
 
 /// All operations of a trial as a text, for comparisons.
-fn records(scenario: &Scenario) -> String {
+fn dump_records(scenario: &Scenario) -> String {
     format!("{:?}", history(scenario).records)
 }
 
@@ -40,11 +40,11 @@ fn location<'s>(scenario: &'s Scenario, record: &Record) -> &'s str {
 }
 
 /// The history of a trial as a trace.
-fn exported(scenario: &Scenario, history: &History) -> String {
+fn export_trace(scenario: &Scenario, history: &History) -> String {
     let mut csv = "time,location,operation,key\n".to_owned();
     for record in &history.records {
         let location = location(scenario, record);
-        let nanos = record.begun.as_nanos();
+        let nanos = record.started_at.as_nanos();
         let seconds = format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000);
         let op = record.kind.name();
         csv += &format!("{seconds},{location},{op},number {}\n", record.key.0);
@@ -55,13 +55,13 @@ fn exported(scenario: &Scenario, history: &History) -> String {
 /// The trace contains everything random. Each operation therefore starts and ends at the same time
 /// and location, and returns or writes the same version with the same staleness and cause.
 #[test]
-fn replaying_a_history_reproduces_the_run() {
+fn replaying_history_reproduces_run() {
     let clients = "arrivals.poisson = \"90/s\"\nmix = { read = 0.9, write = 0.08, delete = 0.02 }";
     // A choice among equally near replicas would be random, too. So each location has its own.
     let with_replicas = |clients| world(clients).replace("\"IAD\"]", "\"SIN\", \"SJC\"]");
     let synthetic = load(&with_replicas(clients));
     let before = history(&synthetic);
-    let trace = exported(&synthetic, &before);
+    let trace = export_trace(&synthetic, &before);
     let replayed = load_with_file(
         &with_replicas(r#"trace = { file = "t.csv", start = "0" }"#),
         &trace,
@@ -79,7 +79,7 @@ fn replaying_a_history_reproduces_the_run() {
     for (original, replay) in before.records.iter().zip(&after.records) {
         assert_eq!(location(&synthetic, original), location(&replayed, replay));
         assert_eq!(original.kind, replay.kind);
-        assert_eq!(original.begun, replay.begun);
+        assert_eq!(original.started_at, replay.started_at);
         assert_eq!(original.state, replay.state);
         assert_eq!(original.measured, replay.measured);
     }
@@ -87,19 +87,19 @@ fn replaying_a_history_reproduces_the_run() {
 
 /// An operation that a row of a trace has started.
 #[derive(Debug, PartialEq)]
-struct Begun<'s> {
+struct ReplayedOp<'s> {
     nanos: u64,
     location: &'s str,
     op: &'static str,
     key: u32,
 }
 
-fn begun(scenario: &Scenario) -> Vec<Begun<'_>> {
+fn replayed_ops(scenario: &Scenario) -> Vec<ReplayedOp<'_>> {
     history(scenario)
         .records
         .iter()
-        .map(|record| Begun {
-            nanos: record.begun.as_nanos(),
+        .map(|record| ReplayedOp {
+            nanos: record.started_at.as_nanos(),
             location: location(scenario, record),
             op: record.kind.name(),
             key: record.key.0,
@@ -111,7 +111,7 @@ fn begun(scenario: &Scenario) -> Vec<Begun<'_>> {
 /// systems, quotes, a byte order mark and Windows line ends. Keys are numbered by first appearance
 /// after the start, and equal times keep their order.
 #[test]
-fn rows_follow_the_configured_format() {
+fn parses_configured_format() {
     let trace = "\u{feff}op, when ,where,\"the key\",rest\r\nget,900,FRA,early,\r\n\
                  GET,1000,FRA,\"a, b\",x\r\nset,1001,SIN,b,\r\n\r\n\
                  del,1001,SIN,\"a, b\",\"y\"\r\nget,1001,SJC,c,\r\nget,119000,FRA,late,";
@@ -130,13 +130,13 @@ fn rows_follow_the_configured_format() {
         (1_000_000, "SIN", "delete", 0),
         (1_000_000, "SJC", "read", 2),
     ]
-    .map(|(nanos, location, op, key)| Begun {
+    .map(|(nanos, location, op, key)| ReplayedOp {
         nanos,
         location,
         op,
         key,
     });
-    assert_eq!(begun(&scenario), expected);
+    assert_eq!(replayed_ops(&scenario), expected);
 
     // The last row begins at 118 s.
     let warnings = scenario.warnings().join("\n");
@@ -161,7 +161,7 @@ the column `rest` of `t.csv` is ignored
 /// Without a location column, locations are random with weights 3 to 1. Without an operation
 /// column, all rows are reads. The trial begins with the first row.
 #[test]
-fn missing_columns_are_sampled() {
+fn missing_columns_use_defaults() {
     let mut trace = "time,key\n".to_owned();
     for row in 0..8_000 {
         trace += &format!("{},k{}\n", 5_000.0 + f64::from(row) / 100.0, row % 7);
@@ -172,15 +172,15 @@ fn missing_columns_are_sampled() {
         "{ FRA = 3, SIN = 1, SJC = 0 }",
     );
     let scenario = load_with_file(&text, &trace);
-    let all = begun(&scenario);
-    assert_eq!(all.len(), 8_000);
-    assert_eq!(all[0].nanos, 0);
+    let ops = replayed_ops(&scenario);
+    assert_eq!(ops.len(), 8_000);
+    assert_eq!(ops[0].nanos, 0);
     assert!(
-        all.iter()
+        ops.iter()
             .all(|row| row.op == "read" && row.location != "SJC")
     );
 
-    let in_frankfurt = all.iter().filter(|row| row.location == "FRA").count() as f64;
+    let in_frankfurt = ops.iter().filter(|row| row.location == "FRA").count() as f64;
     let standard_deviation = (8_000.0f64 * 0.75 * 0.25).sqrt();
     assert!((in_frankfurt - 6_000.0).abs() < 4.0 * standard_deviation);
 }
@@ -188,7 +188,7 @@ fn missing_columns_are_sampled() {
 /// Keys have their first size in the trace. By hand, 3 · 10 + 2 · 7 bytes in 90 s come from the
 /// replicas, because nothing is cached.
 #[test]
-fn keys_have_the_sizes_in_the_trace() {
+fn key_sizes_come_from_trace() {
     let trace = indoc! {"
         time,location,key,size
         20,FRA,a,10
@@ -199,8 +199,8 @@ fn keys_have_the_sizes_in_the_trace() {
     "};
     let text = world(r#"trace = { file = "t.csv", start = "0" }"#)
         .replace(r#"ttl = "7s""#, r#"ttl = "0s""#);
-    let (observations, _) = record_trial(&load_with_file(&text, trace).cases[0], 0).unwrap();
-    assert_eq!(observations.namespaces[0].all.origin_bytes, 44);
+    let (result, _) = record_trial(&load_with_file(&text, trace).cases[0], 0).unwrap();
+    assert_eq!(result.namespaces[0].all.origin_bytes, 44);
 }
 
 /// Of a hundred errors, ten are shown.
@@ -211,7 +211,7 @@ fn at_most_ten_invalid_rows_are_shown() {
         trace += &format!("{row},FRA,a\n{row},X{row},a\n");
     }
 
-    let failure = refused(TRACE, &trace);
+    let failure = load_error(TRACE, &trace);
     assert_text(
         &failure,
         str![[r#"
@@ -243,7 +243,7 @@ error: `t.csv` has 100 rows that cannot be replayed
 }
 
 #[track_caller]
-fn refused(clients: &str, trace: &str) -> String {
+fn load_error(clients: &str, trace: &str) -> String {
     try_load(&world(clients), trace).expect_err("it is invalid")
 }
 
@@ -257,7 +257,7 @@ fn ignored_columns_are_reported() {
         1e1,FRA,a,set,x,9
         20,FRA,a,get,x,9
     "});
-    let kinds: Vec<_> = begun(&scenario)
+    let kinds: Vec<_> = replayed_ops(&scenario)
         .iter()
         .map(|row| (row.nanos, row.op))
         .collect();
@@ -281,7 +281,7 @@ fn ignored_columns_are_reported() {
 
 /// An unbalanced quote affects only its own line.
 #[test]
-fn a_quote_ends_with_its_line() {
+fn unclosed_quote_affects_only_one_line() {
     let trace = indoc! {r#"
         time,location,key
         1,FRA,"a
@@ -293,7 +293,7 @@ fn a_quote_ends_with_its_line() {
         7
     "#};
 
-    let failure = refused(TRACE, trace);
+    let failure = load_error(TRACE, trace);
     assert_text(
         failure,
         str![[r#"
@@ -314,18 +314,18 @@ error: `t.csv` has 5 rows that cannot be replayed
     );
 
     assert_eq!(
-        begun(&load_with_file(&skipping_bad_rows(TRACE), trace)).len(),
+        replayed_ops(&load_with_file(&with_skip_bad_rows(TRACE), trace)).len(),
         2
     );
 }
 
-fn skipping_bad_rows(clients: &str) -> String {
+fn with_skip_bad_rows(clients: &str) -> String {
     world(clients).replace("trials = 1", "trials = 1\nskip_bad_rows = true")
 }
 
 #[test]
-fn skipping_must_leave_a_row() {
-    let text = skipping_bad_rows(TRACE);
+fn rejects_trace_with_all_rows_skipped() {
+    let text = with_skip_bad_rows(TRACE);
     let failure = try_load(&text, "time,location,key\n1,,a\n2,,b\n").expect_err("no row is left");
     assert_text(
         &failure,
@@ -344,7 +344,7 @@ error: all 2 rows of `t.csv` cannot be replayed
 }
 
 #[test]
-fn weights_are_an_error_if_the_rows_name_their_locations() {
+fn rejects_weights_when_trace_has_locations() {
     let text = with_clients_at(&world(TRACE), "{ FRA = 1, SIN = 1 }");
     let error = try_load(&text, ONE_ROW).unwrap_err();
     assert!(
@@ -357,7 +357,10 @@ fn weights_are_an_error_if_the_rows_name_their_locations() {
 fn invalid_trace_settings_are_reported() {
     let mut messages = Transcript::default();
     let mut add = |clients: &str, trace: &str| {
-        messages.add(format!("{clients}, with {trace}"), refused(clients, trace));
+        messages.add(
+            format!("{clients}, with {trace}"),
+            load_error(clients, trace),
+        );
     };
 
     add("", ONE_ROW);
@@ -391,8 +394,8 @@ fn invalid_trace_settings_are_reported() {
 }
 
 #[test]
-fn skipping_needs_a_trace() {
-    let text = skipping_bad_rows("arrivals.poisson = \"1/s\"\n[limits]\n");
+fn skip_bad_rows_requires_trace() {
+    let text = with_skip_bad_rows("arrivals.poisson = \"1/s\"\n[limits]\n");
     let failure = try_load(&text, ONE_ROW).expect_err("there is no trace");
     assert_text(
         failure,
@@ -408,9 +411,9 @@ error: `skip_bad_rows` has no effect: no client replays a trace
 }
 
 #[test]
-fn a_namespace_needs_all_keys_of_its_traces() {
-    let many: String = (0..41).map(|key| format!("{key},FRA,k{key}\n")).collect();
-    let failure = refused(TRACE, &format!("time,location,key\n{many}"));
+fn rejects_trace_with_more_keys_than_namespace() {
+    let rows: String = (0..41).map(|key| format!("{key},FRA,k{key}\n")).collect();
+    let failure = load_error(TRACE, &format!("time,location,key\n{rows}"));
     assert_text(
         &failure,
         str![[r#"
@@ -427,10 +430,10 @@ error: the traces of this namespace name 41 keys, but it has only 40
 }
 
 #[test]
-fn lines_have_at_most_64_kib() {
-    let long = format!("{ONE_ROW}2,FRA,{}\n3,FRA,b\n", "x".repeat(70_000));
+fn rejects_lines_over_64_kib() {
+    let trace = format!("{ONE_ROW}2,FRA,{}\n3,FRA,b\n", "x".repeat(70_000));
     assert_text(
-        refused(TRACE, &long),
+        load_error(TRACE, &trace),
         str![[r#"
 error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
   --> case.toml:16:1
@@ -444,8 +447,8 @@ error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
 
 /// Removes the rows of the trace from memory, as if there were too many. Trials then read the file
 /// again.
-fn without_rows(mut scenario: Scenario) -> Scenario {
-    let trace = scenario.cases[0].populations[0]
+fn force_streaming(mut scenario: Scenario) -> Scenario {
+    let trace = scenario.cases[0].client_groups[0]
         .trace
         .as_mut()
         .expect("it is replayed");
@@ -456,7 +459,7 @@ fn without_rows(mut scenario: Scenario) -> Scenario {
 /// With and without locations and TTLs, and with rows before the start and after the end of the
 /// trial.
 #[test]
-fn long_traces_are_replayed_from_their_file() {
+fn streaming_matches_in_memory_replay() {
     for columns in ["time,key,op", "time,key,op,ttl", "time,key,op,ttl,location"] {
         let mut trace = format!("{columns}\n");
         for row in 0..3_000 {
@@ -476,24 +479,24 @@ fn long_traces_are_replayed_from_their_file() {
 
         // Only rows in memory can be spread.
         let text = world(r#"trace = { file = "t.csv", start = "9", resolution = "0s" }"#);
-        let in_memory = records(&load_with_file(&text, &trace));
-        let from_file = records(&without_rows(load_with_file(&text, &trace)));
+        let in_memory = dump_records(&load_with_file(&text, &trace));
+        let from_file = dump_records(&force_streaming(load_with_file(&text, &trace)));
         assert!(in_memory.len() > 100_000, "{columns}");
         assert!(in_memory == from_file, "{columns}");
 
-        let rounded = without_rows(load_with_file(&world(TRACE), &trace));
+        let rounded = force_streaming(load_with_file(&world(TRACE), &trace));
         let warnings = rounded.warnings().concat();
         assert!(warnings.contains("distorts short staleness"), "{warnings}");
     }
 }
 
 /// A scenario whose trace is [`ONE_ROW`] while it is loaded, and another text afterward.
-fn with_changing_trace(later: &'static str) -> Scenario {
-    let opened = Arc::new(AtomicU32::new(0));
+fn with_changing_trace(new_contents: &'static str) -> Scenario {
+    let open_count = Arc::new(AtomicU32::new(0));
     let file = SourceFile::new(move || {
         // Loading reads the file once.
-        let is_loading = opened.fetch_add(1, Ordering::Relaxed) == 0;
-        let text = if is_loading { ONE_ROW } else { later };
+        let is_loading = open_count.fetch_add(1, Ordering::Relaxed) == 0;
+        let text = if is_loading { ONE_ROW } else { new_contents };
         Ok(Box::new(text.as_bytes()))
     });
     scenario::load("case", world(TRACE).as_bytes(), &[], &|_| Ok(file.clone()))
@@ -502,29 +505,32 @@ fn with_changing_trace(later: &'static str) -> Scenario {
 
 /// If the file has another row when read again, an error is reported.
 #[test]
-fn a_trace_that_changes_is_an_error() {
-    for later in [
+fn trace_modified_after_load_reports_error() {
+    for new_contents in [
         "time,location,key\n1,FRA,a\n2,FRA,b\n",
         "time,location,key\n1,SIN,a\n",
         "time\n",
         "time,location,key\n1,FRA,z\n",
     ] {
-        let short = with_changing_trace(later);
-        let long = without_rows(with_changing_trace(later));
-        for scenario in [short, long] {
+        let in_memory = with_changing_trace(new_contents);
+        let streaming = force_streaming(with_changing_trace(new_contents));
+        for scenario in [in_memory, streaming] {
             let case = &scenario.cases[0];
-            let trace = case.populations[0].trace.as_ref().expect("it is replayed");
+            let trace = case.client_groups[0]
+                .trace
+                .as_ref()
+                .expect("it is replayed");
             assert_eq!(trace.read_error(), None);
 
             record_trial(case, 0).expect("nothing waits");
-            assert!(trace.read_error().is_some(), "{later}");
+            assert!(trace.read_error().is_some(), "{new_contents}");
         }
     }
 }
 
 /// A compressed trace gives the same history as its text.
 #[test]
-fn a_trace_can_be_compressed() {
+fn gzipped_trace_matches_plain_text() {
     let mut trace = "time,location,key,operation\n".to_owned();
     for row in 0..2_000 {
         let time = row / 30;
@@ -533,22 +539,22 @@ fn a_trace_can_be_compressed() {
         trace += &format!("{time},SIN,{key},{op}\n");
     }
 
-    let mut packer = GzEncoder::new(Vec::new(), Compression::default());
-    packer
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    encoder
         .write_all(trace.as_bytes())
         .expect("memory can be written");
-    let packed = SourceFile::from(packer.finish().expect("memory can be written"));
+    let gzip_file = SourceFile::from(encoder.finish().expect("memory can be written"));
     let text = world(r#"trace.file = "t.csv.gz""#);
-    let files = |_: &str| Ok(packed.clone());
+    let files = |_: &str| Ok(gzip_file.clone());
     let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
 
     let plain = load_with_file(&world(TRACE), &trace);
-    assert!(records(&scenario) == records(&plain));
+    assert!(dump_records(&scenario) == dump_records(&plain));
 }
 
 /// Two traces of one namespace share their keys.
 #[test]
-fn traces_of_a_namespace_share_its_keys() {
+fn traces_in_same_namespace_share_keys() {
     let text = world(r#"trace = { file = "a.csv", start = "0" }"#)
         + indoc! {r#"
             [client.others]
@@ -562,24 +568,24 @@ fn traces_of_a_namespace_share_its_keys() {
         _ => Ok("time,location,key,operation\n30,IAD,y,put\n".into()),
     };
     let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
-    let all: Vec<_> = begun(&scenario)
+    let ops: Vec<_> = replayed_ops(&scenario)
         .iter()
         .map(|row| (row.op, row.key))
         .collect();
-    assert_eq!(all, [("read", 0), ("write", 1), ("read", 1)]);
+    assert_eq!(ops, [("read", 0), ("write", 1), ("read", 1)]);
 }
 
 /// The committed trace equals the output of its script.
 #[test]
 #[ignore = "needs Python 3"]
-fn the_script_reproduces_the_committed_trace() {
-    let made = Command::new("python3")
+fn committed_trace_matches_generator_output() {
+    let output = Command::new("python3")
         .arg(root().join("tools/trace.py"))
         .output()
         .expect("this test needs Python 3");
     let committed = std::fs::read(root().join("scenarios/trace-replay.csv")).expect("it is there");
     assert!(
-        made.status.success() && made.stdout == committed,
+        output.status.success() && output.stdout == committed,
         "tools/trace.py makes another trace"
     );
 }

@@ -1,13 +1,13 @@
 //! Values of a sweep have short, distinct names, which the scenario can choose.
 
 use edgelag_scenario::Scenario;
-use edgelag_test_support::fixtures::workloads::FOUR;
+use edgelag_test_support::fixtures::workloads::FOUR_POINT_SWEEP;
 use edgelag_test_support::lab::load;
 
-fn swept(axis: &str) -> String {
+fn with_sweep(axis: &str) -> String {
     format!(
         "{}[sweep]\n{axis}\n",
-        FOUR.split_once("[sweep]\n").unwrap().0
+        FOUR_POINT_SWEEP.split_once("[sweep]\n").unwrap().0
     )
 }
 
@@ -23,20 +23,20 @@ fn labels(scenario: &Scenario) -> Vec<&str> {
 fn values_can_have_names() {
     let named = "\"namespace.kv.replicas\" = { values = { two = ['SIN', 'FRA'], 'all of them' = \
                  ['SIN', 'IAD', 'FRA'] } }";
-    let scenario = load(&swept(named));
+    let scenario = load(&with_sweep(named));
     assert_eq!(labels(&scenario), ["replicas=two", "replicas=all of them"]);
     assert_eq!(scenario.cases[1].namespaces[0].placement.at.len(), 3);
     assert_eq!(labels(&load(&scenario.merged_toml)), labels(&scenario));
     let joint = "time = { keys = ['duration', 'namespace.kv.timeout'], values = { short = '2s', \
                  long = '9s' } }";
-    let scenario = load(&swept(joint));
+    let scenario = load(&with_sweep(joint));
     assert_eq!(labels(&scenario), ["time=short", "time=long"]);
     assert_eq!(scenario.axes[0].numbers, [2.0, 9.0]);
 }
 
 /// These lists have the same beginning and the same end, so they look alike in a narrow table.
 #[test]
-fn long_values_without_names_are_numbered() {
+fn long_unnamed_values_are_numbered() {
     let lists = ["LHR", "CDG"]
         .map(|city| format!("['FRA', 'SIN', 'IAD', 'NRT', '{city}', 'GRU', 'SYD', 'BOM']"));
     let axis = format!(
@@ -44,7 +44,7 @@ fn long_values_without_names_are_numbered() {
         lists.join(", ")
     );
     assert_eq!(
-        labels(&load(&swept(&axis))),
+        labels(&load(&with_sweep(&axis))),
         ["replicas=[FRA]", "replicas=#2", "replicas=#3"]
     );
 }

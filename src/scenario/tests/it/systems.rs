@@ -8,7 +8,7 @@ use edgelag_test_support::fixtures::workloads::{SHOP, WORKLOAD};
 use edgelag_test_support::lab::{self, load_with_file};
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::options::{described, labels, loaded, regions, value};
+use super::options::{debug_without_spans, labels, regions, try_load_with, value};
 
 /// The workload, with these lines in its namespace.
 fn with_store(lines: &str) -> String {
@@ -20,7 +20,7 @@ fn with_store(lines: &str) -> String {
 
 /// Everything of a case that does not depend on its store. Locations are numbered in the order of
 /// their first use, so they are given by name.
-fn workload(case: &Case) -> String {
+fn describe_workload(case: &Case) -> String {
     let mut text = format!(
         "{:?}",
         (
@@ -32,7 +32,7 @@ fn workload(case: &Case) -> String {
         )
     );
     text += &format!("{:?}", case.namespaces[0].catalog);
-    for clients in &case.populations {
+    for clients in &case.client_groups {
         text += &format!("{:?}", (&clients.name, clients.mix));
         for stream in &clients.streams {
             text += &format!(
@@ -45,29 +45,29 @@ fn workload(case: &Case) -> String {
 }
 
 #[test]
-fn a_system_in_the_file_equals_the_flag_and_brings_no_workload() {
-    let own = lab::load(&with_store("replicas = ['IAD']"));
+fn system_key_matches_flag_and_preserves_workload() {
+    let baseline = lab::load(&with_store("replicas = ['IAD']"));
     for preset in presets() {
         let name = preset.name;
         let in_file = lab::load(&with_store(&format!("system = '{name}'")));
-        let by_flag = loaded(WORKLOAD, &[Setting::on(&[name])]).unwrap();
+        let by_flag = try_load_with(WORKLOAD, &[Setting::on(&[name])]).unwrap();
 
         assert!(
-            described(&in_file.cases[0]) == described(&by_flag.cases[0]),
+            debug_without_spans(&in_file.cases[0]) == debug_without_spans(&by_flag.cases[0]),
             "{name}"
         );
         assert_eq!(
-            workload(&in_file.cases[0]),
-            workload(&own.cases[0]),
+            describe_workload(&in_file.cases[0]),
+            describe_workload(&baseline.cases[0]),
             "{name}"
         );
     }
 }
 
 #[test]
-fn variants_sweeps_and_flags_compare_the_same_systems() {
+fn variants_sweeps_and_flags_are_equivalent() {
     let texts = |text: &str, flags: &[Setting]| -> Vec<(String, String)> {
-        let variants = loaded(text, flags).unwrap().variants.into_iter();
+        let variants = try_load_with(text, flags).unwrap().variants.into_iter();
         variants
             .map(|variant| (variant.name, variant.merged_toml))
             .collect()
@@ -102,14 +102,14 @@ fn variants_sweeps_and_flags_compare_the_same_systems() {
 /// By hand: a key is read 0.12 times per TTL, and the share of hits is 0.12 / 1.12. A hot spot in
 /// the preset once made that 36%.
 #[test]
-fn keys_are_equally_popular_on_a_preset() {
-    let found = lab::run(indoc! {"
+fn preset_keeps_key_popularity_uniform() {
+    let result = lab::run(indoc! {"
         trials = 20
         duration = '24h'
         namespace.kv = { system = 'workers-kv', keys = 1000, cache.edge.refresh_ahead = '0s' }
         client.users = { at = 'London', reads = '2/s' }
     "});
-    found.assert_reads("hit_ratio", "rate", 0.12 / 1.12);
+    result.assert_reads("hit_ratio", "rate", 0.12 / 1.12);
 }
 
 #[test]
@@ -127,12 +127,12 @@ fn namespaces_can_have_different_systems() {
     assert!(namespaces[0].edge.is_some() && namespaces[0].upper.is_none());
     assert!(!namespaces[1].has_caches());
 
-    let error = loaded(&text, &[Setting::on(&["etcd"])]).unwrap_err();
+    let error = try_load_with(&text, &[Setting::on(&["etcd"])]).unwrap_err();
     assert!(
         error.contains("namespace.flags.system, namespace.settings.system"),
         "{error}"
     );
-    let varied = loaded(
+    let varied = try_load_with(
         &text,
         &[Setting::vary("settings.system=etcd,dynamo-quorum")],
     )
@@ -142,12 +142,12 @@ fn namespaces_can_have_different_systems() {
 
 /// The system is the lowest layer, even if a later layer names it.
 #[test]
-fn a_removed_table_of_a_system_stays_removed() {
+fn removed_system_table_stays_removed() {
     let flags = [
         Setting::from_set("cache.edge.ttl=5s"),
         Setting::on(&["workers-kv"]),
     ];
-    let scenario = loaded(&with_store("cache = 'off'"), &flags).unwrap();
+    let scenario = try_load_with(&with_store("cache = 'off'"), &flags).unwrap();
     assert_eq!(
         value(&scenario, 0, "namespace.preferences.cache"),
         "{ edge = { ttl = \"5s\" } }"
@@ -155,7 +155,7 @@ fn a_removed_table_of_a_system_stays_removed() {
 }
 
 #[test]
-fn a_file_can_be_a_system_and_change_a_preset() {
+fn system_file_can_override_preset() {
     let scenario = load_with_file(
         &with_store("system = 'mine.toml'"),
         "system = 'workers-kv'\ncache.edge.ttl = '90s'",
@@ -179,7 +179,7 @@ fn a_file_can_be_a_system_and_change_a_preset() {
 }
 
 #[test]
-fn wrong_systems_are_reported() {
+fn invalid_systems_are_reported() {
     let mut messages = Transcript::default();
     for (store, systems) in [
         ("", &["etcd", "etcd"][..]),
@@ -192,7 +192,7 @@ fn wrong_systems_are_reported() {
         ),
         ("cache.edge.ttl = '90s'", &["workers-kv", "etcd"]),
     ] {
-        let error = loaded(&with_store(store), &[Setting::on(systems)]).unwrap_err();
+        let error = try_load_with(&with_store(store), &[Setting::on(systems)]).unwrap_err();
         messages.add(format!("{store} --on {}", systems.join(",")).trim(), error);
     }
 
@@ -200,16 +200,16 @@ fn wrong_systems_are_reported() {
         Setting::vary("ttl=30s,60s"),
         Setting::on(&["workers-kv", "etcd"]),
     ];
-    messages.add("--vary ttl", loaded(WORKLOAD, &flags).unwrap_err());
+    messages.add("--vary ttl", try_load_with(WORKLOAD, &flags).unwrap_err());
     let extended = format!("extends = 'preset:etcd'\n{WORKLOAD}");
-    messages.add("extends", loaded(&extended, &[]).unwrap_err());
+    messages.add("extends", try_load_with(&extended, &[]).unwrap_err());
     messages.assert_eq(stored("systems/wrong_systems_are_reported"));
 }
 
 #[test]
-fn a_cache_can_be_put_in_front_of_systems_that_have_none() {
+fn cache_can_front_uncached_systems() {
     let text = with_store("cache.edge.ttl = '5s'");
-    let scenario = loaded(&text, &[Setting::on(&["etcd", "spanner"])]).unwrap();
+    let scenario = try_load_with(&text, &[Setting::on(&["etcd", "spanner"])]).unwrap();
     assert!(
         scenario
             .cases
@@ -219,9 +219,9 @@ fn a_cache_can_be_put_in_front_of_systems_that_have_none() {
 }
 
 #[test]
-fn a_short_key_changes_all_namespaces_and_tiers_that_agree() {
+fn short_key_sets_all_matches_with_equal_values() {
     let on = Setting::on(&["workers-kv"]);
-    let scenario = loaded(SHOP, &[Setting::from_set("ttl=30s"), on.clone()]).unwrap();
+    let scenario = try_load_with(SHOP, &[Setting::from_set("ttl=30s"), on.clone()]).unwrap();
     for path in [
         "flags.cache.edge",
         "flags.cache.upper",
@@ -238,26 +238,26 @@ fn a_short_key_changes_all_namespaces_and_tiers_that_agree() {
         Setting::from_set("ttl=40s"),
         on,
     ];
-    let error = loaded(SHOP, &flags).unwrap_err();
+    let error = try_load_with(SHOP, &flags).unwrap_err();
     assert!(error.contains("4 keys end with `ttl`"), "{error}");
 }
 
 #[test]
-fn the_advice_on_the_upper_ttl_removes_the_warning() {
+fn suggested_upper_ttl_clears_warning() {
     const KEY: &str = "namespace.preferences.cache.upper.ttl";
     let text = with_store("system = 'workers-kv'\ncache.edge.ttl = '30s'");
 
-    let before = loaded(&text, &[]).unwrap();
+    let before = try_load_with(&text, &[]).unwrap();
     assert!(before.warnings().concat().contains(KEY));
 
-    let after = loaded(&text, &[Setting::from_set(format!("{KEY}=30s"))]).unwrap();
+    let after = try_load_with(&text, &[Setting::from_set(format!("{KEY}=30s"))]).unwrap();
     assert!(!after.warnings().concat().contains("upper tier's TTL"));
 }
 
 #[test]
-fn notes_on_regions_are_not_repeated() {
+fn region_notes_are_deduplicated() {
     let systems = Setting::on(&["workers-kv", "dynamodb-mrec", "durable-objects"]);
-    let notes = loaded(SHOP, &[regions("FRA,NRT,IAD"), systems])
+    let notes = try_load_with(SHOP, &[regions("FRA,NRT,IAD"), systems])
         .unwrap()
         .notes;
     assert_eq!(
@@ -269,7 +269,7 @@ fn notes_on_regions_are_not_repeated() {
 /// IAD and aws:us-east-1 are one location, but each system knows only one of them. A fault can name
 /// both.
 #[test]
-fn a_region_fails_under_all_its_names() {
+fn warns_when_fault_omits_region_alias() {
     for (at, expected) in [("'IAD'", 1), ("['IAD', 'aws:us-east-1']", 0)] {
         let flags = [
             Setting::on(&["redis-replicas", "dynamodb-mrec"]),
@@ -278,7 +278,7 @@ fn a_region_fails_under_all_its_names() {
                 "fault.region = {{ what.site-down.at = {at}, start = '5s', for = '5s' }}"
             )),
         ];
-        let mut warnings = loaded(WORKLOAD, &flags).unwrap().warnings();
+        let mut warnings = try_load_with(WORKLOAD, &flags).unwrap().warnings();
         warnings.retain(|warning| warning.contains("same location"));
         assert_eq!(warnings.len(), expected, "{at}");
     }
@@ -286,31 +286,31 @@ fn a_region_fails_under_all_its_names() {
 
 /// Spanner has the key `consensus.reads`, and DynamoDB a price for `writes`.
 #[test]
-fn the_short_key_reads_is_the_rate_of_the_only_client() {
+fn short_key_reads_sets_sole_client_rate() {
     let flags = [
         Setting::on(&["dynamodb-mrec", "spanner"]),
         Setting::from_set("per_location=false"),
         Setting::from_set("reads=100/s"),
         Setting::from_set("writes=2/s"),
     ];
-    for case in loaded(WORKLOAD, &flags).unwrap().cases {
-        let reads = case.populations[0].reads_per_second();
+    for case in try_load_with(WORKLOAD, &flags).unwrap().cases {
+        let reads = case.client_groups[0].reads_per_second();
         assert!((reads - 100.0).abs() < 1e-9, "{reads}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn every_starter_scenario_has_a_dozen_lines_and_loads_again_from_its_merged_text() {
+fn starter_scenarios_have_twelve_lines_and_round_trip() {
     for preset in presets() {
         let text = starter_scenario(preset);
         assert_eq!(text.lines().count(), 12);
 
         let scenario = lab::load(&text);
         let no_files = |_: &str| Err("no files".to_owned());
-        let again = scenario.single_case(0).load_with(&[], &no_files).unwrap();
+        let reloaded = scenario.single_case(0).load_with(&[], &no_files).unwrap();
         assert!(
-            described(&again) == described(&scenario.cases[0]),
+            debug_without_spans(&reloaded) == debug_without_spans(&scenario.cases[0]),
             "{}",
             preset.name
         );

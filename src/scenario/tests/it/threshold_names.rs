@@ -5,11 +5,11 @@ use edgelag_model::case::{
 };
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{Scenario, Setting};
-use edgelag_test_support::fixtures::thresholds::{EXACT, requiring};
+use edgelag_test_support::fixtures::thresholds::{EXACT, with_thresholds};
 use edgelag_test_support::lab;
 
 fn thresholds(threshold: &str, text: &str) -> Vec<Threshold> {
-    lab::load(&requiring(&[threshold], text))
+    lab::load(&with_thresholds(&[threshold], text))
         .cases
         .remove(0)
         .thresholds
@@ -19,7 +19,7 @@ fn metrics(threshold: &str, text: &str) -> Vec<MetricKey> {
     let thresholds = thresholds(threshold, text);
     thresholds
         .iter()
-        .map(|threshold| threshold.selection.metric)
+        .map(|threshold| threshold.selector.metric)
         .collect()
 }
 
@@ -36,7 +36,7 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
 /// The property behind "names in the table are not names in thresholds": whatever a table shows can
 /// be required, by its name; and its label is that name, or leads to it.
 #[test]
-fn each_metric_is_found_by_its_name_and_by_its_label() {
+fn metrics_are_discoverable_by_name_and_label() {
     let percentiles = [
         MetricKey::staleness(Stat::P99),
         MetricKey::read_latency(Stat::P99_9),
@@ -48,10 +48,13 @@ fn each_metric_is_found_by_its_name_and_by_its_label() {
         assert_eq!(metrics(&format!("{name} == 0"), EXACT), [metric]);
 
         if metric.label() != name {
-            let said = error(&requiring(&[&format!("{} == 0", metric.label())], EXACT));
+            let message = error(&with_thresholds(
+                &[&format!("{} == 0", metric.label())],
+                EXACT,
+            ));
             // The count and the rate of lost writes share a label.
             let name = name.replace("lost_writes.rate", "lost_writes");
-            assert!(said.contains(&format!(" `{name}`")), "{said}");
+            assert!(message.contains(&format!(" `{name}`")), "{message}");
         }
     }
 }
@@ -59,7 +62,7 @@ fn each_metric_is_found_by_its_name_and_by_its_label() {
 /// The name that a result file gives to a threshold's metric selects that metric again.
 #[test]
 #[ignore = "slow"]
-fn each_row_of_the_summary_can_be_required() {
+fn every_summary_row_works_as_threshold() {
     for definition in METRICS {
         for op in definition.ops {
             for stat in definition.stats_at(None) {
@@ -78,20 +81,20 @@ fn each_row_of_the_summary_can_be_required() {
 /// The name that a user took from an earlier table. The suggestion was `t_visibility`, which the
 /// scenario does not measure.
 #[test]
-fn other_words_for_how_long_lead_to_staleness() {
+fn staleness_synonyms_suggest_staleness_max() {
     for threshold in [
         "visible_everywhere.p99 < 5s",
         "visible everywhere p99 < 5s",
         "max_staleness < 5s",
         "stale_for < 5s",
     ] {
-        let said = error(&requiring(&[threshold], EXACT));
-        assert!(said.contains("`staleness.max`"), "{said}");
+        let message = error(&with_thresholds(&[threshold], EXACT));
+        assert!(message.contains("`staleness.max`"), "{message}");
     }
 }
 
 #[test]
-fn a_name_selects_its_operations_and_statistic() {
+fn name_selects_operations_and_statistic() {
     for (threshold, expected) in [
         ("stale_rate < 1%", &[MetricKey::STALE_RATE][..]),
         ("hit_ratio > 1%", &[MetricKey::HIT_RATIO]),
@@ -123,35 +126,35 @@ fn a_name_selects_its_operations_and_statistic() {
 
 /// Many writes that succeed must not hide the few updates that the threshold is about.
 #[test]
-fn one_of_several_kinds_of_writes_keeps_its_own_threshold() {
+fn update_threshold_excludes_other_writes() {
     let mixed = EXACT.replace("write = 0.1", "write = 0.09, update = 0.01");
-    let of_updates = MetricKey::rate(OpKind::Update, MetricName::ErrorRate);
+    let update_error_rate = MetricKey::rate(OpKind::Update, MetricName::ErrorRate);
 
     let [threshold] = thresholds("error_rate{op=update} < 1%", &mixed)
         .try_into()
         .unwrap();
-    assert_eq!(threshold.selection.metric, of_updates);
+    assert_eq!(threshold.selector.metric, update_error_rate);
     assert_eq!(threshold.operator, Operator::Less);
     assert_eq!(threshold.limit, 0.01);
 }
 
 /// With only the name replaced, the threshold would ask for the opposite.
 #[test]
-fn a_complement_is_translated_with_its_limit() {
+fn complement_suggestion_inverts_limit() {
     for (threshold, expected) in [
         ("availability > 99.9%", "error_rate < 0.1%"),
         ("success rate > 99.9%", "error_rate < 0.1%"),
         ("miss_ratio < 5%", "hit_ratio > 95%"),
     ] {
-        let said = error(&requiring(&[threshold], EXACT));
-        assert!(said.contains(&format!("use `{expected}`")), "{said}");
+        let message = error(&with_thresholds(&[threshold], EXACT));
+        assert!(message.contains(&format!("use `{expected}`")), "{message}");
     }
 }
 
 /// Thresholds have no names of their own: each starts with a metric of `summary.csv`, after an
 /// operation if there is one.
 #[test]
-fn thresholds_and_files_use_the_same_names() {
+fn threshold_names_match_result_files() {
     for metric in MetricKey::all() {
         let name = metric.to_string();
         let id = metric.name;
@@ -162,8 +165,8 @@ fn thresholds_and_files_use_the_same_names() {
 }
 
 #[test]
-fn suggestions_keep_the_meaning() {
-    for (written, name) in [
+fn suggestions_preserve_meaning() {
+    for (input, name) in [
         ("timed_out", "error_rate.timed_out"),
         ("too_new", "flow_failures.too_new"),
         ("timeouts", "error_rate.timed_out"),
@@ -171,40 +174,43 @@ fn suggestions_keep_the_meaning() {
         ("write_error_rate", "write.error_rate"),
         ("stale", "stale_rate"),
     ] {
-        let said = error(&requiring(&[&format!("{written} == 0")], EXACT));
-        assert!(said.contains(&format!("did you mean `{name}`?")), "{said}");
+        let message = error(&with_thresholds(&[&format!("{input} == 0")], EXACT));
+        assert!(
+            message.contains(&format!("did you mean `{name}`?")),
+            "{message}"
+        );
     }
 }
 
 /// `error_rate < 1` would pass unless everything fails.
 #[test]
-fn a_forgotten_percent_sign_is_an_error() {
-    let said = error(&requiring(&["error_rate < 1"], EXACT));
-    assert!(said.contains("use 1% or 100%"), "{said}");
+fn rejects_missing_percent_sign() {
+    let message = error(&with_thresholds(&["error_rate < 1"], EXACT));
+    assert!(message.contains("use 1% or 100%"), "{message}");
     assert_eq!(thresholds("read.error_rate < 100%", EXACT)[0].limit, 1.0);
 }
 
 #[test]
-fn labels_stand_before_or_after_the_statistic() {
+fn labels_can_precede_or_follow_statistic() {
     for threshold in [
         "read{location=Singapore}.p99 < 1s",
         r#"read.p99{location="SIN"} < 1s"#,
     ] {
-        let selection = thresholds(threshold, EXACT).remove(0).selection;
+        let selection = thresholds(threshold, EXACT).remove(0).selector;
         assert_eq!(selection.metric, MetricKey::READ_P99);
         assert_eq!(selection.locations, LocationFilter::One("SIN".to_owned()));
     }
 }
 
 #[test]
-fn options_add_thresholds_and_replace_the_objective() {
-    let text = requiring(
+fn flags_add_thresholds_and_replace_objective() {
+    let text = with_thresholds(
         &["stale_rate < 1%"],
         &format!("maximize = 'throughput'\n{EXACT}"),
     );
 
-    let required = Setting::require(&["read.p99 < 1s".to_owned()]);
-    let thresholds = load_with(&text, required)
+    let require_flag = Setting::require(&["read.p99 < 1s".to_owned()]);
+    let thresholds = load_with(&text, require_flag)
         .unwrap()
         .cases
         .remove(0)
@@ -215,17 +221,17 @@ fn options_add_thresholds_and_replace_the_objective() {
     let scenario = load_with(&text, Setting::minimize("stale_rate")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();
     assert!(objective.minimize);
-    assert_eq!(objective.selection.metric, MetricKey::STALE_RATE);
+    assert_eq!(objective.selector.metric, MetricKey::STALE_RATE);
 
     // The marker is below the name, although the threshold has quotes.
-    let wrong = Setting::require(&[r#"stale_rate{location="SNI"} < 1%"#.to_owned()]);
-    let said = load_with(&text, wrong).unwrap_err();
-    assert!(said.contains("--require:1:31"), "{said}");
-    assert!(said.contains(" ^^^^^\n"), "{said}");
+    let invalid_flag = Setting::require(&[r#"stale_rate{location="SNI"} < 1%"#.to_owned()]);
+    let message = load_with(&text, invalid_flag).unwrap_err();
+    assert!(message.contains("--require:1:31"), "{message}");
+    assert!(message.contains(" ^^^^^\n"), "{message}");
 }
 
 #[test]
-fn a_scenario_has_one_objective_with_one_metric() {
+fn objective_must_be_single_metric() {
     for (top, tables, expected) in [
         (
             "minimize = 'stale_rate'\nmaximize = 'throughput'",
@@ -248,8 +254,8 @@ fn a_scenario_has_one_objective_with_one_metric() {
             "`a` and `b` have different objectives",
         ),
     ] {
-        let said = error(&format!("{top}\n{EXACT}{tables}\n"));
-        assert!(said.contains(expected), "{said}");
+        let message = error(&format!("{top}\n{EXACT}{tables}\n"));
+        assert!(message.contains(expected), "{message}");
     }
 }
 
@@ -259,7 +265,7 @@ fn tier_label_rejects_operation() {
         r#"hit_ratio{tier="edge", op="bogus"}"#,
         r#"write.hit_ratio{tier="edge"}"#,
     ] {
-        let message = error(&requiring(&[&format!("{metric} > 50%")], EXACT));
+        let message = error(&with_thresholds(&[&format!("{metric} > 50%")], EXACT));
         assert!(message.contains("can't be combined"), "{message}");
     }
 }

@@ -2,12 +2,12 @@
 
 use indoc::formatdoc;
 
-use edgelag_model::case::Population;
+use edgelag_model::case::ClientGroup;
 use edgelag_model::workload::ArrivalProcess;
 use edgelag_test_support::lab::{assert_near, load, reads, trial, try_load};
 
 /// Clients in three locations.
-fn text(top_level: &str, client: &str) -> String {
+fn scenario_toml(top_level: &str, client: &str) -> String {
     formatdoc! {"
         duration = '60s'
         {top_level}
@@ -19,17 +19,17 @@ fn text(top_level: &str, client: &str) -> String {
     "}
 }
 
-fn clients(top_level: &str, client: &str) -> Population {
-    load(&text(top_level, client)).cases[0].populations[0].clone()
+fn client_group(top_level: &str, client: &str) -> ClientGroup {
+    load(&scenario_toml(top_level, client)).cases[0].client_groups[0].clone()
 }
 
 fn error(top_level: &str, client: &str) -> String {
-    try_load(&text(top_level, client), "time,key\n1,a\n").unwrap_err()
+    try_load(&scenario_toml(top_level, client), "time,key\n1,a\n").unwrap_err()
 }
 
 /// Each form says 10 operations per second, on average over the minute.
 #[test]
-fn every_form_of_traffic_is_a_total() {
+fn all_traffic_forms_are_totals() {
     for form in [
         "reads = '10rps'",
         "arrivals.poisson = '10/s'",
@@ -39,7 +39,8 @@ fn every_form_of_traffic_is_a_total() {
         "reads = '4/s'\nflash.news = { key = 0, for = '6s', extra = '60/s' }",
         "reads = '5/s'\nflash.news = { key = 0, for = '6s', factor = 11 }",
     ] {
-        let rate = |top_level, client: &str| clients(top_level, client).operations_per_second();
+        let rate =
+            |top_level, client: &str| client_group(top_level, client).operations_per_second();
         let per_location = format!("{form}\nper_location = true");
 
         assert_near(rate("", form), 10.0);
@@ -51,26 +52,26 @@ fn every_form_of_traffic_is_a_total() {
 
 #[test]
 fn periodic_arrivals_start_one_operation_per_interval() {
-    let counts = trial(&text("", "arrivals.every = '1s'"));
-    assert_eq!(reads(&counts.namespaces[0]), 60);
+    let result = trial(&scenario_toml("", "arrivals.every = '1s'"));
+    assert_eq!(reads(&result.namespaces[0]), 60);
 }
 
 #[test]
-fn counts_that_do_not_divide_evenly_keep_their_total() {
-    let closed = clients("", "arrivals.closed = { clients = 2, think = '1s' }");
+fn uneven_split_preserves_total() {
+    let closed = client_group("", "arrivals.closed = { clients = 2, think = '1s' }");
     let counts = closed.streams.iter().map(|stream| match stream.process {
         ArrivalProcess::Closed { clients, .. } => clients,
         _ => panic!("the loop is closed"),
     });
     assert_eq!(counts.collect::<Vec<_>>(), [1, 1, 0]);
 
-    let sessions = clients("", "reads = '1/s'\nsessions.users = 100").sessions;
+    let sessions = client_group("", "reads = '1/s'\nsessions.users = 100").sessions;
     let users = sessions.unwrap().users.unwrap();
     assert_eq!(users.into_values().collect::<Vec<_>>(), [34, 33, 33]);
 }
 
 #[test]
-fn what_cannot_be_split_or_scaled_is_an_error() {
+fn rejects_invalid_splits_and_scaling() {
     let closed = "arrivals.closed = { clients = 3, think = '1s' }";
     let trace = "trace.file = 't.csv'";
     for (top_level, client, expected) in [
@@ -92,11 +93,11 @@ fn what_cannot_be_split_or_scaled_is_an_error() {
 #[test]
 fn traffic_can_be_swept() {
     let sweep = "sweep.traffic = { from = '1x', to = '3x', steps = 3, scale = 'linear' }";
-    let scenario = load(&text(sweep, "reads = '10/s'"));
+    let scenario = load(&scenario_toml(sweep, "reads = '10/s'"));
 
     assert_eq!(scenario.cases.len(), 3);
     for (case, rate) in scenario.cases.iter().zip([10.0, 20.0, 30.0]) {
-        assert_near(case.populations[0].operations_per_second(), rate);
+        assert_near(case.client_groups[0].operations_per_second(), rate);
     }
 }
 
@@ -109,9 +110,9 @@ fn location_read_rate_is_per_namespace() {
          client.b = { namespace = 'b', at = 'FRA', reads = '64/s' }",
     );
     let case = &scenario.cases[0];
-    let clients = &case.populations[0];
+    let clients = &case.client_groups[0];
     assert_eq!(
-        case.reads_at(clients.namespace, clients.streams[0].location),
+        case.read_rate_at(clients.namespace, clients.streams[0].location),
         2.0
     );
 }

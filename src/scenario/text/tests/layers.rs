@@ -9,10 +9,10 @@ fn document(name: &str, text: &str) -> Document {
     Document::parse(name, text).unwrap_or_else(|failure| panic!("{failure}"))
 }
 
-fn read(document: &Document) -> ToyScenario {
+fn deserialize(document: &Document) -> ToyScenario {
     document
         .deserialize()
-        .unwrap_or_else(|errors| panic!("{}", document.failure(errors)))
+        .unwrap_or_else(|errors| panic!("{}", document.load_error(errors)))
 }
 
 fn base() -> Document {
@@ -35,11 +35,11 @@ fn set_error(assignment: &str) -> String {
     let mut document = base();
     let (path, value) = split_assignment(assignment).unwrap();
     let errors = document.parse_assignment("--set", path, value).unwrap_err();
-    document.failure(errors).to_string()
+    document.load_error(errors).to_string()
 }
 
 #[test]
-fn errors_in_assignments_are_explained() {
+fn reports_invalid_assignments() {
     assert_eq!(
         set_error("locations.edges=[\"FRA\""),
         r#"error: unclosed array
@@ -75,7 +75,7 @@ and `_`
 }
 
 #[test]
-fn a_document_written_as_toml_has_the_same_content() {
+fn document_round_trips_through_toml() {
     let text = r#"a = 1.0
 b = [1, 'x', { c = -3 }]
 'd e' = "\n\t\"é"
@@ -90,23 +90,26 @@ l.m = true
 [n.o]
 p = 1e-9
 "#;
-    let written = document("first", text).to_toml();
-    let reparsed = document("second", &written);
-    assert_eq!(reparsed.to_toml(), written);
+    let serialized = document("first", text).to_toml();
+    let reparsed = document("second", &serialized);
+    assert_eq!(reparsed.to_toml(), serialized);
 
     assert_eq!(reparsed.get("b.3.c").unwrap().value, Value::Integer(-3));
     assert_eq!(reparsed.get("k.1.l.m").unwrap().value, Value::Boolean(true));
     assert_eq!(reparsed.get("n.o.p").unwrap().value, Value::Float(1e-9));
     assert_eq!(reparsed.get("\"d e\"").unwrap().as_str(), Some("\n\t\"é"));
 
-    assert_eq!(read(&document("third", &base().to_toml())), read(&base()));
+    assert_eq!(
+        deserialize(&document("third", &base().to_toml())),
+        deserialize(&base())
+    );
 }
 
 /// A Zipf exponent of -0.0 used to cause an endless loop. The test compares debug output, because
 /// `==` ignores the sign of zero.
 #[test]
-fn negative_zero_is_read_as_zero() {
-    let read = |zero: &str| {
+fn normalizes_negative_zero() {
+    let parse = |zero: &str| {
         let text = format!("values = [{zero}, '{zero}/s', '{zero}Mbit/s']");
         let values: (f64, Rate, Bandwidth) = document("zero.toml", &text)
             .deserialize_at("values")
@@ -115,6 +118,6 @@ fn negative_zero_is_read_as_zero() {
     };
 
     for zero in ["-0.0", "-0e3", "-1e-999"] {
-        assert_eq!(read(zero), read("0.0"));
+        assert_eq!(parse(zero), parse("0.0"));
     }
 }

@@ -11,7 +11,7 @@ fn error_message(bytes: &[u8]) -> String {
         Ok(document) => document,
     };
     match document.deserialize::<ToyScenario>() {
-        Err(errors) => document.failure(errors).to_string(),
+        Err(errors) => document.load_error(errors).to_string(),
         Ok(scenario) => panic!("nothing wrong in {scenario:?}"),
     }
 }
@@ -25,7 +25,7 @@ fn assert_message(text: &str, expected: &str) {
 }
 
 #[test]
-fn an_unknown_key_without_similar_keys_lists_all_keys() {
+fn unknown_key_without_close_match_lists_all_keys() {
     assert_message(
         "duration = \"60s\"\ncolour = 1\n",
         r"
@@ -41,7 +41,7 @@ error: unknown key `colour`
 }
 
 #[test]
-fn an_integer_out_of_range_is_reported_with_the_range() {
+fn out_of_range_integer_reports_range() {
     assert_message(
         "duration = \"60s\"\nnamespace.a.replication.primary-backup.backups = 256\n",
         "
@@ -56,7 +56,7 @@ error: expected an integer from 0 to 255, found 256
 }
 
 #[test]
-fn a_missing_key_points_at_the_table() {
+fn missing_key_points_at_table() {
     assert_message(
         r#"duration = "60s"
 [[client]]
@@ -76,7 +76,7 @@ error: missing key `reads`
 }
 
 #[test]
-fn syntax_errors_name_what_was_expected() {
+fn syntax_errors_name_expected_token() {
     assert_message(
         "[location.\"fra",
         r#"
@@ -120,9 +120,9 @@ error: syntax error on line 2: `a` is already set to a value of type integer
 #[test]
 fn byte_order_marks_and_crlf_do_not_change_messages() {
     let plain = "duration = \"60\"\r\n";
-    let marked = format!("\u{feff}{plain}");
+    let with_bom = format!("\u{feff}{plain}");
     assert_eq!(
-        error_message(marked.as_bytes()),
+        error_message(with_bom.as_bytes()),
         error_message(plain.as_bytes())
     );
     let unix = plain.replace('\r', "");
@@ -166,7 +166,7 @@ error: control character U+001B in the text
 }
 
 #[test]
-fn colours_are_added_only_on_request() {
+fn color_is_opt_in() {
     let failure = Document::parse("s.toml", "a = \n").unwrap_err();
     assert!(!failure.to_string().contains('\u{1b}'));
     assert!(failure.render_for_terminal(None).contains('\u{1b}'));

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use toml::Spanned;
 
-use edgelag_base::Problem;
+use edgelag_base::InputError;
 
 #[derive(Debug, Deserialize, PartialEq)]
 pub(super) struct ToyScenario {
@@ -54,11 +54,11 @@ struct UncheckedQuorum {
 }
 
 impl TryFrom<UncheckedQuorum> for ToyQuorum {
-    type Error = Problem;
+    type Error = InputError;
 
-    fn try_from(UncheckedQuorum { r, w }: UncheckedQuorum) -> Result<Self, Problem> {
+    fn try_from(UncheckedQuorum { r, w }: UncheckedQuorum) -> Result<Self, InputError> {
         if w == 0 {
-            return Err(Problem::new("a write waits for nobody").help("set `w` to 1 or more"));
+            return Err(InputError::new("a write waits for nobody").help("set `w` to 1 or more"));
         }
         Ok(Self { r, w })
     }
@@ -82,14 +82,14 @@ pub(super) struct ToyClient {
 pub(super) struct Seconds(pub(super) u64);
 
 impl TryFrom<String> for Seconds {
-    type Error = Problem;
+    type Error = InputError;
 
-    fn try_from(text: String) -> Result<Self, Problem> {
+    fn try_from(text: String) -> Result<Self, InputError> {
         if let Some(digits) = text.strip_suffix('s')
             && let Ok(seconds) = digits.parse()
         {
             return Ok(Self(seconds));
         }
-        Err(Problem::new(format!("{text} has no unit")).help(format!("write \"{text}s\"")))
+        Err(InputError::new(format!("{text} has no unit")).help(format!("write \"{text}s\"")))
     }
 }

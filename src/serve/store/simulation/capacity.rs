@@ -39,12 +39,12 @@ impl Simulation<'_> {
 
         // Counting visits all keys, so it is done only near a limit.
         let values = &self.values[entry_point.namespace];
-        let known = values.known();
-        let at_most = Usage {
-            keys: usage.keys + known.keys,
-            bytes: usage.bytes + known.bytes,
+        let retained_usage = values.retained_usage();
+        let upper_bound = Usage {
+            keys: usage.keys + retained_usage.keys,
+            bytes: usage.bytes + retained_usage.bytes,
         };
-        if check_usage(at_most, limits).is_ok() {
+        if check_usage(upper_bound, limits).is_ok() {
             return Ok(());
         }
 

@@ -11,12 +11,12 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_cli::failure::CliError;
-use edgelag_sim::Live;
+use edgelag_sim::LiveTrial;
 
-use crate::clock::{Clock, Pace};
+use crate::clock::{Clock, ClockMode};
 use crate::scenario::{EntryPoint, ServedScenario};
-use crate::store::client::{ClockState, Completed, Reply, StoreRequest};
-use crate::store::lists::CachedLists;
+use crate::store::client::{ClockState, CompletedOp, Reply, StoreRequest};
+use crate::store::lists::ListCache;
 use crate::store::log::Log;
 use crate::store::recording::Recorder;
 use crate::store::resources::{MemoryLimit, Quota};
@@ -24,39 +24,39 @@ use crate::store::values::{Content, Values};
 
 /// With a manual clock, a list or a stale read takes at least this long. Otherwise a loop that
 /// waits for a new value would get the old one from its cache forever.
-const POLL: Duration = Duration::from_millis(100);
+const MIN_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The trial of a session, with its values.
 pub(super) struct Simulation<'s> {
-    live: Live<'s>,
+    live: LiveTrial<'s>,
     scenario: &'s ServedScenario,
     clock: Clock,
     /// By namespace.
     values: Vec<Values>,
     /// Shared by all sessions.
-    value_bytes: Quota,
+    value_quota: Quota,
     memory: MemoryLimit,
-    lists: CachedLists,
+    lists: ListCache,
     log: Log,
     recorder: Recorder<'s>,
     in_progress: Vec<Batch>,
     /// In order of their ends.
     advances: Vec<Advance>,
     /// Values whose version is not known yet.
-    unnumbered: Vec<Unnumbered>,
+    pending_values: Vec<PendingValue>,
     /// The records of the last puts and deletes of each key, the newest first.
-    writes: BTreeMap<(NamespaceIx, KeyId), VecDeque<usize>>,
+    recent_writes: BTreeMap<(NamespaceIx, KeyId), VecDeque<usize>>,
 }
 
 /// Operations that began together.
 struct Batch {
     entry_point: EntryPoint,
-    operations: Vec<Begun>,
-    reply: Reply<Vec<Completed>>,
+    operations: Vec<InFlightOp>,
+    reply: Reply<Vec<CompletedOp>>,
 }
 
 /// An operation in progress.
-struct Begun {
+struct InFlightOp {
     /// The number of its record in the trial.
     record: usize,
     key: String,
@@ -73,40 +73,40 @@ struct Advance {
 }
 
 /// A value that is being put.
-struct Unnumbered {
+struct PendingValue {
     record: usize,
     content: Arc<Content>,
 }
 
 impl<'s> Simulation<'s> {
     pub(super) fn new(
-        live: Live<'s>,
+        live: LiveTrial<'s>,
         scenario: &'s ServedScenario,
-        pace: Pace,
+        clock_mode: ClockMode,
         log: Log,
-        value_bytes: Quota,
+        value_quota: Quota,
     ) -> Simulation<'s> {
         Simulation {
             live,
             scenario,
-            clock: Clock::new(pace),
+            clock: Clock::new(clock_mode),
             values: scenario.case.namespaces.iter().map(Values::new).collect(),
-            value_bytes,
+            value_quota,
             memory: MemoryLimit(scenario.max_memory),
-            lists: CachedLists::default(),
+            lists: ListCache::default(),
             log,
             recorder: Recorder::new(scenario),
             in_progress: Vec::new(),
             advances: Vec::new(),
-            unnumbered: Vec::new(),
-            writes: BTreeMap::new(),
+            pending_values: Vec::new(),
+            recent_writes: BTreeMap::new(),
         }
     }
 
     /// Answers requests until nobody can send more.
     pub(super) fn run(mut self, requests: &Receiver<StoreRequest>) -> Result<(), CliError> {
         loop {
-            let request = requests.recv_timeout(self.idle_time());
+            let request = requests.recv_timeout(self.idle_timeout());
             self.catch_up()?;
             match request {
                 Ok(request) => self.handle(request)?,
@@ -115,55 +115,55 @@ impl<'s> Simulation<'s> {
             }
 
             // Record first: a client may ask for an explanation as soon as it has its response.
-            self.record();
-            self.store_numbered_values();
-            self.answer_ended()?;
-            self.release_unreachable();
+            self.record_operations();
+            self.store_versioned_values();
+            self.reply_to_completed_batches()?;
+            self.collect_garbage();
         }
     }
 
     fn handle(&mut self, request: StoreRequest) -> Result<(), CliError> {
         match request {
-            StoreRequest::Operate(entry_point, operations, reply) => {
-                self.operate(entry_point, operations, reply)?;
+            StoreRequest::Execute(entry_point, operations, reply) => {
+                self.start_batch(entry_point, operations, reply)?;
             }
             StoreRequest::List(query, reply) => {
-                reply.compute(|| self.list(query));
-                self.take_at_least(self.live.now() + POLL)?;
+                reply.send_with(|| self.list(query));
+                self.advance_if_manual(self.live.now() + MIN_POLL_INTERVAL)?;
             }
             StoreRequest::Advance(span, reply) => self.queue_advance(span, reply),
-            StoreRequest::SetPace(pace, reply) => {
-                self.clock.set_pace(pace, self.live.now());
+            StoreRequest::SetClockMode(clock_mode, reply) => {
+                self.clock.set_mode(clock_mode, self.live.now());
                 reply.send(Ok(self.clock_state()));
             }
-            StoreRequest::Log(since, reply) => reply.compute(|| self.log_since(since)),
-            StoreRequest::StaleRead(id, reply) => reply.compute(|| self.stale_read(id)),
+            StoreRequest::Log(since, reply) => reply.send_with(|| self.log_since(since)),
+            StoreRequest::StaleRead(id, reply) => reply.send_with(|| self.stale_read(id)),
             StoreRequest::Map(entry_point, key, reply) => {
-                reply.compute(|| Ok(self.map(&entry_point, &key)));
+                reply.send_with(|| Ok(self.versions_by_location(&entry_point, &key)));
             }
         }
         Ok(())
     }
 
     /// Moves the operations that have begun from the trial to the recording.
-    fn record(&mut self) {
-        self.recorder.add(self.live.take_operations());
+    fn record_operations(&mut self) {
+        self.recorder.record(self.live.take_operations());
     }
 
     /// Frees the values and the numbers of keys that no read can meet any more.
-    fn release_unreachable(&mut self) {
+    fn collect_garbage(&mut self) {
         for (position, values) in self.values.iter_mut().enumerate() {
             let namespace = NamespaceIx::from_position(position);
             let replicas = &self.scenario.case.namespaces[namespace].placement.at;
             let live = &self.live;
-            let unused = values.release(live.now(), |key| {
+            let unused_keys = values.collect_garbage(live.now(), |key| {
                 replicas
                     .iter()
                     .map(|&replica| live.nearest_version(namespace, replica, key))
                     .collect()
             });
 
-            for key in unused {
+            for key in unused_keys {
                 self.live.forget(namespace, key);
             }
         }

@@ -5,22 +5,22 @@ use std::sync::Arc;
 use edgelag_base::{Failure, KeyId, NamespaceIx, Time};
 use edgelag_cli::failure::CliError;
 use edgelag_model::workload::OpKind;
-use edgelag_sim::{Holder, OutsideOperation, Record};
+use edgelag_sim::{ExternalOperation, Holder, Record};
 
-use super::{Batch, Begun, POLL, Simulation, Unnumbered};
-use crate::clock::Pace;
+use super::{Batch, InFlightOp, MIN_POLL_INTERVAL, PendingValue, Simulation};
+use crate::clock::ClockMode;
 use crate::scenario::EntryPoint;
-use crate::store::client::{Action, Completed, Operation, Reply};
+use crate::store::client::{Action, CompletedOp, Operation, Reply};
 use crate::store::error::StoreError;
 use crate::store::log::{Freshness, LogEntry};
 use crate::store::values::{Content, KeyName};
 
 /// A get is compared with this number of the last writes to its key. Older ones have been replaced
 /// long before.
-const COMPARED_WRITES: usize = 1_000;
+const MAX_RECENT_WRITES: usize = 1_000;
 
 /// An operation for which there is room.
-struct Admitted {
+struct AdmittedOp {
     operation: Operation,
     /// What a put stores.
     content: Option<Content>,
@@ -28,13 +28,13 @@ struct Admitted {
 
 impl Simulation<'_> {
     /// Begins operations. With a manual clock, time moves until they have ended.
-    pub(super) fn operate(
+    pub(super) fn start_batch(
         &mut self,
         entry_point: EntryPoint,
         operations: Vec<Operation>,
-        reply: Reply<Vec<Completed>>,
+        reply: Reply<Vec<CompletedOp>>,
     ) -> Result<(), CliError> {
-        if reply.is_abandoned() {
+        if reply.is_canceled() {
             return Ok(());
         }
         let admitted = match self.admit(&entry_point, operations) {
@@ -53,15 +53,15 @@ impl Simulation<'_> {
         for operation in admitted {
             batch
                 .operations
-                .push(self.begin(&batch.entry_point, operation));
+                .push(self.start_operation(&batch.entry_point, operation));
         }
 
-        if self.clock.pace() == Pace::Manual {
+        if self.clock.mode() == ClockMode::Manual {
             for operation in &batch.operations {
                 self.finish_operation(operation.record, &batch)?;
                 let record = *self.live.record(operation.record);
                 if record.staleness().is_some() {
-                    self.take_at_least(record.begun + POLL)?;
+                    self.advance_if_manual(record.started_at + MIN_POLL_INTERVAL)?;
                 }
             }
         }
@@ -75,7 +75,7 @@ impl Simulation<'_> {
         &self,
         entry_point: &EntryPoint,
         operations: Vec<Operation>,
-    ) -> Result<Vec<Admitted>, StoreError> {
+    ) -> Result<Vec<AdmittedOp>, StoreError> {
         if self.live.now() >= self.duration() {
             return Err(StoreError::BeyondEnd);
         }
@@ -90,16 +90,16 @@ impl Simulation<'_> {
         let mut admitted = Vec::new();
         for operation in operations {
             let content = match &operation.action {
-                Action::Put(value) => Some(Content::new(value, &self.value_bytes)?),
+                Action::Put(value) => Some(Content::new(value, &self.value_quota)?),
                 Action::Get { .. } | Action::Delete => None,
             };
-            admitted.push(Admitted { operation, content });
+            admitted.push(AdmittedOp { operation, content });
         }
         Ok(admitted)
     }
 
-    fn begin(&mut self, entry_point: &EntryPoint, admitted: Admitted) -> Begun {
-        let Admitted { operation, content } = admitted;
+    fn start_operation(&mut self, entry_point: &EntryPoint, admitted: AdmittedOp) -> InFlightOp {
+        let AdmittedOp { operation, content } = admitted;
         let (action, kind, ttl, expires) = match &operation.action {
             Action::Get { cache_ttl } => ("get", OpKind::Read, *cache_ttl, None),
             Action::Put(value) => ("put", OpKind::Write, None, value.ttl),
@@ -112,9 +112,9 @@ impl Simulation<'_> {
 
         let (_, holder) = self
             .live
-            .would_return(entry_point.namespace, entry_point.location, key);
-        let record = self.live.begin(OutsideOperation {
-            population: self.scenario.outside[entry_point.namespace],
+            .peek_read(entry_point.namespace, entry_point.location, key);
+        let record = self.live.start(ExternalOperation {
+            client_group: self.scenario.external_groups[entry_point.namespace],
             location: entry_point.location,
             key,
             kind,
@@ -123,17 +123,20 @@ impl Simulation<'_> {
         });
 
         if let Some(content) = content {
-            self.unnumbered.push(Unnumbered {
+            self.pending_values.push(PendingValue {
                 record,
                 content: Arc::new(content),
             });
         }
         if kind != OpKind::Read {
-            let writes = self.writes.entry((entry_point.namespace, key)).or_default();
-            writes.truncate(COMPARED_WRITES - 1);
+            let writes = self
+                .recent_writes
+                .entry((entry_point.namespace, key))
+                .or_default();
+            writes.truncate(MAX_RECENT_WRITES - 1);
             writes.push_front(record);
         }
-        Begun {
+        InFlightOp {
             record,
             key: operation.key,
             action,
@@ -143,8 +146,8 @@ impl Simulation<'_> {
 
     /// Stores each value as soon as its version is known: others may read it before its writer has
     /// a response.
-    pub(super) fn store_numbered_values(&mut self) {
-        self.unnumbered.retain(|value| {
+    pub(super) fn store_versioned_values(&mut self) {
+        self.pending_values.retain(|value| {
             let record = self.live.record(value.record);
             if record.version().number() > 0 {
                 let content = Arc::clone(&value.content);
@@ -159,17 +162,17 @@ impl Simulation<'_> {
         });
     }
 
-    pub(super) fn has_ended(&self, record: usize) -> bool {
+    pub(super) fn is_complete(&self, record: usize) -> bool {
         !self.live.record(record).is_pending()
     }
 
     /// Answers all batches whose operations have ended.
-    pub(super) fn answer_ended(&mut self) -> Result<(), CliError> {
+    pub(super) fn reply_to_completed_batches(&mut self) -> Result<(), CliError> {
         for batch in std::mem::take(&mut self.in_progress) {
             if !batch
                 .operations
                 .iter()
-                .all(|operation| self.has_ended(operation.record))
+                .all(|operation| self.is_complete(operation.record))
             {
                 self.in_progress.push(batch);
                 continue;
@@ -188,8 +191,8 @@ impl Simulation<'_> {
     fn complete(
         &mut self,
         entry_point: &EntryPoint,
-        operation: Begun,
-    ) -> Result<Completed, CliError> {
+        operation: InFlightOp,
+    ) -> Result<CompletedOp, CliError> {
         let record = *self.live.record(operation.record);
         let content = if record.kind == OpKind::Read && record.failure().is_none() {
             self.values[record.namespace]
@@ -199,21 +202,21 @@ impl Simulation<'_> {
             None
         };
 
-        let entry = self.log.add(LogEntry {
+        let entry = self.log.append(LogEntry {
             id: 0,
             session: String::new(),
-            begun: record.begun,
-            at: record.begun.as_secs_f64(),
+            begun: record.started_at,
+            at: record.started_at.as_secs_f64(),
             operation: operation.action,
             location: self.scenario.location_name(record.location).to_owned(),
             namespace: entry_point.name.clone(),
             key: operation.key,
-            latency_ms: record.ended().since(record.begun).as_nanos() as f64 / 1e6,
+            latency_ms: record.ended_at().since(record.started_at).as_nanos() as f64 / 1e6,
             failure: record.failure().map(Failure::name),
             version: record.version().number(),
             freshness: self.freshness(&record, content.is_some()),
         })?;
-        Ok(Completed {
+        Ok(CompletedOp {
             entry,
             failure: record.failure(),
             content,
@@ -223,31 +226,31 @@ impl Simulation<'_> {
 
     /// Checks a successful get for staleness.
     fn freshness(&self, record: &Record, found: bool) -> Option<Freshness> {
-        if record.writes() || record.failure().is_some() {
+        if record.is_write() || record.failure().is_some() {
             return None;
         }
 
         Some(Freshness {
             found,
-            newest: self.newest_committed(record.namespace, record.key, record.begun),
+            newest: self.newest_committed(record.namespace, record.key, record.started_at),
             stale: record.staleness().is_some(),
-            behind: record.behind(),
-            overdue: record.overdue().unwrap_or_default().as_secs_f64(),
+            behind: record.versions_behind(),
+            overdue: record.stale_by().unwrap_or_default().as_secs_f64(),
             cause: record.cause().map(|cause| cause.name().replace('_', "-")),
         })
     }
 
     /// The number of the newest version of a key that had committed at a time; 0 if none had.
     pub(super) fn newest_committed(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u32 {
-        let Some(writes) = self.writes.get(&(namespace, key)) else {
+        let Some(writes) = self.recent_writes.get(&(namespace, key)) else {
             return 0;
         };
 
         let mut newest = 0;
         for &write in writes {
             let record = self.live.record(write);
-            if let Some(committed) = record.committed()
-                && committed <= at
+            if let Some(committed_at) = record.committed_at()
+                && committed_at <= at
             {
                 newest = newest.max(record.version().number());
             }

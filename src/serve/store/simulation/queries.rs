@@ -38,7 +38,11 @@ impl Simulation<'_> {
     }
 
     /// What each location would return for a key now.
-    pub(super) fn map(&self, entry_point: &EntryPoint, key: &str) -> Vec<MapEntry> {
+    pub(super) fn versions_by_location(
+        &self,
+        entry_point: &EntryPoint,
+        key: &str,
+    ) -> Vec<MapEntry> {
         let namespace = entry_point.namespace;
         let key = self.values[namespace].find(&KeyName::new(entry_point, key));
         let newest = match key {
@@ -54,7 +58,7 @@ impl Simulation<'_> {
             let (version, holder) = match key {
                 Some(key) => {
                     let at = LocationIx::from_position(position);
-                    let (version, holder) = self.live.would_return(namespace, at, key);
+                    let (version, holder) = self.live.peek_read(namespace, at, key);
                     (version.number(), holder)
                 }
                 None => (0, Holder::Replica),

@@ -7,7 +7,7 @@ use edgelag_base::{Duration, Time};
 use edgelag_cli::failure::CliError;
 
 use super::{Advance, Batch, Simulation};
-use crate::clock::Pace;
+use crate::clock::ClockMode;
 use crate::store::client::{ClockState, Reply};
 use crate::store::error::StoreError;
 
@@ -26,16 +26,16 @@ impl Simulation<'_> {
     pub(super) fn clock_state(&self) -> ClockState {
         ClockState {
             now: self.live.now().as_secs_f64(),
-            pace: self.clock.pace(),
+            pace: self.clock.mode(),
         }
     }
 
     /// How long the thread may wait for the next request.
-    pub(super) fn idle_time(&self) -> StdDuration {
+    pub(super) fn idle_timeout(&self) -> StdDuration {
         if !self.advances.is_empty() {
             return StdDuration::ZERO;
         }
-        let Some(present) = self.clock.present() else {
+        let Some(present) = self.clock.now() else {
             return StdDuration::MAX;
         };
         let Some(next) = self.live.next_event() else {
@@ -43,8 +43,8 @@ impl Simulation<'_> {
         };
 
         let is_behind = next <= self.duration() && next < present;
-        let is_awaited = !self.in_progress.is_empty() && self.live.now() < self.duration();
-        if is_behind || is_awaited {
+        let has_waiters = !self.in_progress.is_empty() && self.live.now() < self.duration();
+        if is_behind || has_waiters {
             return self.clock.until(next).unwrap_or(MAX_IDLE).min(MAX_IDLE);
         }
         MAX_IDLE
@@ -72,29 +72,29 @@ impl Simulation<'_> {
     /// Simulates a part of the time that the clock or a request has moved ahead.
     pub(super) fn catch_up(&mut self) -> Result<(), CliError> {
         self.drop_abandoned_advances();
-        let requested = self.advances.first().map(|advance| advance.until);
-        let Some(threshold) = requested.or(self.clock.present()) else {
+        let requested_time = self.advances.first().map(|advance| advance.until);
+        let Some(target) = requested_time.or(self.clock.now()) else {
             return Ok(());
         };
 
-        let threshold = threshold.min(self.duration());
+        let target = target.min(self.duration());
         for _ in 0..STEPS_BETWEEN_REQUESTS {
-            let end_of_step = self.live.next_event().map_or(threshold, |next| next + STEP);
-            self.advance(end_of_step.min(threshold))?;
-            if self.live.now() >= threshold {
+            let step_end = self.live.next_event().map_or(target, |next| next + STEP);
+            self.advance(step_end.min(target))?;
+            if self.live.now() >= target {
                 break;
             }
         }
         if self.live.now() >= self.duration() {
             // Time stops here, so operations in progress would never end.
             for batch in std::mem::take(&mut self.in_progress) {
-                self.finish(&batch)?;
+                self.finish_batch(&batch)?;
                 self.in_progress.push(batch);
             }
         }
 
         let now = self.live.now();
-        if requested.is_some() {
+        if requested_time.is_some() {
             self.clock.skip_to(now);
         }
         let state = self.clock_state();
@@ -107,47 +107,47 @@ impl Simulation<'_> {
     /// The time that an abandoned request has not used yet never passes.
     fn drop_abandoned_advances(&mut self) {
         let mut from = self.live.now();
-        let mut dropped = Duration::ZERO;
+        let mut canceled_time = Duration::ZERO;
         self.advances.retain_mut(|advance| {
             let remaining = advance.until.since(from);
             from = from.max(advance.until);
-            if advance.reply.is_abandoned() {
-                dropped += remaining;
+            if advance.reply.is_canceled() {
+                canceled_time += remaining;
                 return false;
             }
-            advance.until = advance.until.earlier_by(dropped);
+            advance.until = advance.until.earlier_by(canceled_time);
             true
         });
     }
 
     /// Moves time forward until the operations of a batch have ended, or their client has left.
-    pub(super) fn finish(&mut self, batch: &Batch) -> Result<(), CliError> {
+    pub(super) fn finish_batch(&mut self, batch: &Batch) -> Result<(), CliError> {
         for operation in &batch.operations {
             self.finish_operation(operation.record, batch)?;
         }
         Ok(())
     }
 
-    /// As [`Simulation::finish`], for one operation of the batch.
+    /// As [`Simulation::finish_batch`], for one operation of the batch.
     pub(super) fn finish_operation(
         &mut self,
         record: usize,
         batch: &Batch,
     ) -> Result<(), CliError> {
         // An operation can wait for hours of simulated traffic, for example in a queue.
-        while !self.has_ended(record)
-            && !batch.reply.is_abandoned()
+        while !self.is_complete(record)
+            && !batch.reply.is_canceled()
             && let Some(next) = self.live.next_event()
         {
             self.live.advance(next).map_err(CliError::user)?;
-            self.record();
+            self.record_operations();
         }
         Ok(())
     }
 
     /// Moves a manual clock to a time, unless it is there.
-    pub(super) fn take_at_least(&mut self, until: Time) -> Result<(), CliError> {
-        if self.clock.pace() == Pace::Manual {
+    pub(super) fn advance_if_manual(&mut self, until: Time) -> Result<(), CliError> {
+        if self.clock.mode() == ClockMode::Manual {
             self.advance(until)?;
         }
         Ok(())

@@ -1,12 +1,12 @@
 //! Whether a read has missed a write, and why.
 
 use edgelag_base::{KeyId, Version};
-use edgelag_model::cache::Snapshot;
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::replication::Coupling;
 
 use super::Oracle;
 use crate::group::ReplicaGroup;
-use crate::oracle::{Cause, Loss, ResponseSource, Verdict, cause};
+use crate::oracle::{Cause, LossCause, ReadCheck, ResponseSource, cause};
 
 impl ReplicaGroup<'_> {
     /// Whether a read that returns `returned` sees the write of `written`, or a newer one.
@@ -24,32 +24,32 @@ impl ReplicaGroup<'_> {
         &self,
         key: KeyId,
         source: ResponseSource,
-        snapshot: Snapshot,
-        verdict: Verdict,
+        response: ReadResponse,
+        check: ReadCheck,
     ) -> Option<Cause> {
-        if !verdict.is_stale() {
+        if !check.is_stale() {
             return None;
         }
-        match cause(
-            self.spec.first_tier(),
-            source,
-            snapshot,
-            verdict.first_missed,
-        ) {
-            Cause::ReplicaBehind => Some(self.why_replicas_missed(key, snapshot, verdict)),
+        match cause(self.spec.first_tier(), source, response, check.first_missed) {
+            Cause::ReplicaBehind => Some(self.replica_staleness_cause(key, response, check)),
             other => Some(other),
         }
     }
 
     /// Why replicas returned an old version after a newer one had committed.
-    fn why_replicas_missed(&self, key: KeyId, snapshot: Snapshot, verdict: Verdict) -> Cause {
-        let Snapshot {
+    fn replica_staleness_cause(
+        &self,
+        key: KeyId,
+        response: ReadResponse,
+        check: ReadCheck,
+    ) -> Cause {
+        let ReadResponse {
             version, read_at, ..
-        } = snapshot;
+        } = response;
 
         let missed = match &self.commits.oracle {
             Oracle::Live(ledger) if self.spec.has_faults || ledger.order().has_discarded() => {
-                ledger.first_missed(key, version, verdict.first_missed)
+                ledger.first_missed(key, version, check.first_missed)
             }
             _ => None,
         };
@@ -61,16 +61,17 @@ impl ReplicaGroup<'_> {
 
         let is_missed = |written| !self.sees(key, version, written);
         if let Some(received) = &self.commits.received
-            && let Some(cause) = received.why_lacked(key, verdict.first_missed, read_at, is_missed)
+            && let Some(cause) =
+                received.staleness_cause(key, check.first_missed, read_at, is_missed)
         {
             return cause;
         }
 
         // Lost versions before the missed one have not committed, so they made no read stale.
         let before_missed = missed.map_or(version, |number| Version::present(number - 1));
-        match self.commits.lost_writes.loss_of_next(key, before_missed) {
-            Some(Loss::Promotion) => Cause::Promotion,
-            Some(Loss::Disk | Loss::Wipe) => Cause::LostWrite,
+        match self.commits.lost_writes.loss_after(key, before_missed) {
+            Some(LossCause::Promotion) => Cause::Promotion,
+            Some(LossCause::Disk | LossCause::Wipe) => Cause::LostWrite,
             // Such a read waits for a replica that is further behind than it asks for.
             None if self.spec.policy.coupling() == Some(Coupling::Past) => Cause::PastRead,
             None => Cause::ReplicaBehind,

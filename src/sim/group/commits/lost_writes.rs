@@ -9,16 +9,16 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
-use edgelag_model::replication::Applied;
+use edgelag_model::replication::AppliedVersion;
 
 use super::Oracle;
 use crate::context::Context;
-use crate::counters::{NamespaceTally, Segmented};
+use crate::counters::{NamespaceCounters, Segmented};
 use crate::group::ReplicaGroup;
 use crate::group::membership::MissedWrite;
-use crate::oracle::{FreedVersion, Ledger, Loss};
+use crate::oracle::{FreedVersion, Ledger, LossCause};
 use crate::trace::StepKind;
-use crate::trial::{Part, Trial};
+use crate::trial::{OpScope, Trial};
 
 /// The lost versions of each key, by their numbers. Only those that commit count as lost writes.
 #[derive(Debug, Default)]
@@ -38,7 +38,7 @@ struct LostVersion {
     previous: u32,
     /// The number of the newest version that was lost together with it, and would replace it.
     newest: u32,
-    loss: Loss,
+    loss: LossCause,
     /// When it committed, if the ledger has freed that commit.
     freed_commit: Option<Time>,
 }
@@ -46,7 +46,14 @@ struct LostVersion {
 impl LostWrites {
     /// Adds the versions later than `after`, up to and including `up_to`. One that is lost already
     /// keeps its first reason.
-    pub(super) fn add(&mut self, ledger: &Ledger, key: KeyId, after: u32, up_to: u32, loss: Loss) {
+    pub(super) fn add(
+        &mut self,
+        ledger: &Ledger,
+        key: KeyId,
+        after: u32,
+        up_to: u32,
+        loss: LossCause,
+    ) {
         self.needs_freed |= after < up_to && ledger.may_have_freed(key, Version::present(after));
 
         let mut number = up_to;
@@ -79,18 +86,19 @@ impl LostWrites {
     /// A replica of the current term has stored a version. If that was on its way when it was lost,
     /// it is found again, and replaces the earlier versions that were lost with it.
     #[inline]
-    pub(crate) fn note_stored(&mut self, key: KeyId, version: Version) {
+    pub(crate) fn record_stored(&mut self, key: KeyId, version: Version) {
         let Some(versions) = self.by_key.get_mut(&key) else {
             return;
         };
-        if let Some(found) = versions.remove(&version.number()) {
-            versions
-                .retain(|&number, lost| number > version.number() || lost.newest != found.newest);
+        if let Some(recovered) = versions.remove(&version.number()) {
+            versions.retain(|&number, lost| {
+                number > version.number() || lost.newest != recovered.newest
+            });
         }
     }
 
     /// Keeps the commit of a version that the ledger frees, if the version is lost.
-    pub(crate) fn note_freed(&mut self, key: KeyId, freed: FreedVersion) {
+    pub(crate) fn record_freed(&mut self, key: KeyId, freed: FreedVersion) {
         if let Some(versions) = self.by_key.get_mut(&key)
             && let Some(lost) = versions.get_mut(&freed.number)
         {
@@ -105,7 +113,7 @@ impl LostWrites {
     }
 
     /// Why the first write that a read of `version` misses is lost; `None` if it is not.
-    pub(crate) fn loss_of_next(&self, key: KeyId, version: Version) -> Option<Loss> {
+    pub(crate) fn loss_after(&self, key: KeyId, version: Version) -> Option<LossCause> {
         let (_, next) = self
             .by_key
             .get(&key)?
@@ -140,7 +148,7 @@ impl ReplicaGroup<'_> {
         context: &mut Context,
         replica: ReplicaIx,
         MissedWrite { key, version }: MissedWrite,
-        loss: Loss,
+        loss: LossCause,
     ) {
         let dropped = self.replicas.overwrite(replica, key, version);
         if dropped == version {
@@ -148,17 +156,17 @@ impl ReplicaGroup<'_> {
         }
 
         self.rollbacks += 1;
-        if context.part == Part::Writes {
-            self.applied_log.push(Applied {
+        if context.scope == OpScope::Writes {
+            self.applied_log.push(AppliedVersion {
                 key,
                 replica,
                 held: version,
                 at: context.now(),
             });
         }
-        context.note(self.index, key, || StepKind::RolledBack {
+        context.record_step(self.index, key, || StepKind::RolledBack {
             replica,
-            held: version,
+            stored_version: version,
             loss,
         });
     }
@@ -173,11 +181,11 @@ impl ReplicaGroup<'_> {
         let unapplied = self.unapplied.newest(&[replica]);
         self.unapplied.drop_if(replica, |_| true);
 
-        for key in self.received_keys_and(&unapplied) {
+        for key in self.received_keys_with(&unapplied) {
             let version = if self.is_stand_in(replica) {
                 Version::NONE
             } else {
-                self.initial_versions.of(key)
+                self.initial_versions.get(key)
             };
             let mut destroyed = self.surviving_version(replica, key);
             // Without a leader, a write can have committed before any replica has applied it.
@@ -186,7 +194,12 @@ impl ReplicaGroup<'_> {
             {
                 destroyed = self.replicas.join(key, destroyed, accepted);
             }
-            self.roll_back(context, replica, MissedWrite { key, version }, Loss::Disk);
+            self.roll_back(
+                context,
+                replica,
+                MissedWrite { key, version },
+                LossCause::Disk,
+            );
 
             if destroyed != version && self.newest_surviving(key) < destroyed {
                 self.membership.only_in_logs.push(MissedWrite {
@@ -196,34 +209,34 @@ impl ReplicaGroup<'_> {
             }
         }
 
-        if !self.has_committed_log() {
+        if !self.committed_log_survives() {
             for MissedWrite { key, version } in std::mem::take(&mut self.membership.only_in_logs) {
                 let surviving = self.newest_surviving(key);
                 self.commits
-                    .lose_versions(key, surviving, version, Loss::Disk);
+                    .lose_versions(key, surviving, version, LossCause::Disk);
             }
         }
     }
 
     /// Whether some voter is sure to have each committed write in its log: a majority has stored
     /// it, and fewer have lost their disks.
-    fn has_committed_log(&self) -> bool {
+    fn committed_log_survives(&self) -> bool {
         let Some(rules) = self.spec.policy.election() else {
             return false;
         };
 
-        let with_log = self
+        let data_voters = self
             .placement
             .replicas()
-            .filter(|&it| rules.voters.contains(it) && !rules.arbiters.contains(it));
-        let without_disk = with_log.filter(|&voter| !self.membership[voter].has_disk());
-        without_disk.count() < usize::from(rules.write_quorum())
+            .filter(|&replica| rules.voters.contains(replica) && !rules.arbiters.contains(replica));
+        let wiped_voters = data_voters.filter(|&voter| !self.membership[voter].has_disk());
+        wiped_voters.count() < usize::from(rules.write_quorum())
     }
 
     /// Records that a new write is lost from the start if the primary at its coordinator has been
     /// replaced.
     #[inline]
-    pub(crate) fn lose_if_replaced(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
+    pub(crate) fn lose_if_deposed(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if let Some(old) = self.terms.old_at(coordinator)
             && let Oracle::Live(ledger) = &self.commits.oracle
             && let Some(leader) = self.leader()
@@ -237,14 +250,14 @@ impl ReplicaGroup<'_> {
 
     /// Records a new version that replicas keep despite its old timestamp. For example, the write
     /// with the later timestamp was lost in a failover, so nothing supersedes this one.
-    pub(crate) fn note_if_kept(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
+    pub(crate) fn record_if_kept(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if !self.spec.has_faults || self.commits.ordinal(key, new).superseded_by().is_none() {
             return;
         }
 
         let held = match self.leader_for(coordinator) {
             Some(leader) => self.replicas.latest_version(leader, key),
-            None => self.replicas.join_of_all(key),
+            None => self.replicas.join_all(key),
         };
         if held < new {
             self.commits
@@ -261,7 +274,7 @@ impl ReplicaGroup<'_> {
         version: Version,
         now: Time,
         weight: u64,
-        tally: &mut Segmented<NamespaceTally>,
+        counters: &mut Segmented<NamespaceCounters>,
     ) {
         let mut is_discarded = self.commits.ordinal(key, version).superseded_by().is_some();
         if let Some(kept) = self
@@ -273,11 +286,11 @@ impl ReplicaGroup<'_> {
             *kept = Some(now);
             is_discarded = false;
         }
-        tally.record(now, |tally| {
-            tally.superseded.count_times(is_discarded, weight);
+        counters.record(now, |counters| {
+            counters.superseded.count_weighted(is_discarded, weight);
         });
         if is_discarded {
-            tally.count_lost_write(now, weight);
+            counters.count_lost_write(now, weight);
         }
     }
 
@@ -288,7 +301,7 @@ impl ReplicaGroup<'_> {
             return;
         };
         for &key in self.commits.lost_writes.by_key.keys() {
-            let newest = self.replicas.join_of_all(key);
+            let newest = self.replicas.join_all(key);
             self.commits.lost_writes.needs_freed |= ledger.may_have_freed(key, newest);
         }
     }
@@ -297,7 +310,7 @@ impl ReplicaGroup<'_> {
     pub(crate) fn count_lost_writes(
         &mut self,
         trial: &Trial,
-        tally: &mut Segmented<NamespaceTally>,
+        counters: &mut Segmented<NamespaceCounters>,
     ) {
         let Oracle::Live(ledger) = &mut self.commits.oracle else {
             return;
@@ -305,19 +318,19 @@ impl ReplicaGroup<'_> {
 
         self.commits.lost_writes.for_each_commit(ledger, |key, at| {
             if trial.case.measures_commit(self.index, at) {
-                tally.count_lost_write(at, trial.weight(self.index, key, at));
+                counters.count_lost_write(at, trial.weight(self.index, key, at));
             }
         });
 
         // After the last window of a sample, no write could have replaced them.
         let end = trial.traffic_until(trial.case.duration);
         for &key in self.commits.lost_writes.by_key.keys() {
-            let newest = self.replicas.join_of_all(key);
-            let verdict = ledger.check(key, newest, end, end);
-            if verdict.is_stale() {
+            let newest = self.replicas.join_all(key);
+            let check = ledger.check(key, newest, end, end);
+            if check.is_stale() {
                 let readers = &self.spec.visibility.readers;
-                let age = verdict.overdue(end);
-                tally.total.note_lasting_loss(readers, age);
+                let age = check.stale_by(end);
+                counters.total.record_permanent_loss(readers, age);
             }
         }
     }
@@ -336,7 +349,7 @@ mod tests {
     fn lose(ranges: &[(u32, u32)]) -> LostWrites {
         let mut lost = LostWrites::default();
         for &(after, up_to) in ranges {
-            lost.add(&Ledger::default(), KEY, after, up_to, Loss::Disk);
+            lost.add(&Ledger::default(), KEY, after, up_to, LossCause::Disk);
         }
         lost
     }
@@ -348,26 +361,26 @@ mod tests {
     /// Versions 3 to 5 are only on the destroyed disk, but version 4 is on its way to a replica.
     /// Version 6 is new.
     #[test]
-    fn a_version_that_was_on_its_way_is_not_lost() {
+    fn in_flight_version_is_recovered() {
         let mut lost = lose(&[(2, 5)]);
-        assert_eq!(lost.loss_of_next(KEY, version(1)), None);
-        assert_eq!(lost.loss_of_next(KEY, version(2)), Some(Loss::Disk));
+        assert_eq!(lost.loss_after(KEY, version(1)), None);
+        assert_eq!(lost.loss_after(KEY, version(2)), Some(LossCause::Disk));
 
-        lost.note_stored(KEY, version(4));
-        lost.note_stored(KEY, version(6));
+        lost.record_stored(KEY, version(4));
+        lost.record_stored(KEY, version(6));
         assert_eq!(numbers(&lost), [5]);
-        assert_eq!(lost.loss_of_next(KEY, version(2)), None);
-        assert_eq!(lost.loss_of_next(KEY, version(5)), None);
+        assert_eq!(lost.loss_after(KEY, version(2)), None);
+        assert_eq!(lost.loss_after(KEY, version(5)), None);
     }
 
     /// The disk of the next primary is destroyed, too: with version 2 and with version 7, which
     /// followed the lost ones. Version 7 is found again, but has never included those.
     #[test]
-    fn no_version_is_lost_twice() {
+    fn overlapping_losses_stay_separate() {
         let mut lost = lose(&[(2, 5), (1, 7)]);
         assert_eq!(numbers(&lost), [2, 3, 4, 5, 6, 7]);
 
-        lost.note_stored(KEY, version(7));
+        lost.record_stored(KEY, version(7));
         assert_eq!(numbers(&lost), [3, 4, 5]);
     }
 }

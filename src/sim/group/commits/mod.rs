@@ -7,7 +7,7 @@ use edgelag_base::{KeyId, NamespaceIx, Version};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 
-use crate::oracle::{CausalLedger, CommitHistory, Ledger, Loss, Ordinal, Updates, WriteOrder};
+use crate::oracle::{CausalLedger, CommitHistory, Ledger, LossCause, Ordinal, Updates, WriteOrder};
 use lost_writes::LostWrites;
 use received_changes::ReceivedChanges;
 use retention::Retention;
@@ -45,7 +45,7 @@ impl Commits {
         let merges = spec.conflicts.merges();
         let has_updates = case
             .clients(index)
-            .any(|population| population.mix.share(OpKind::Update) > 0.0);
+            .any(|client_group| client_group.mix.fraction(OpKind::Update) > 0.0);
 
         let oracle = if merges {
             Oracle::Merged(CausalLedger::new(spec.placement.at.len()))
@@ -99,7 +99,13 @@ impl Commits {
     }
 
     /// Records that the versions later than `after`, up to and including `up_to`, are lost.
-    pub(crate) fn lose_versions(&mut self, key: KeyId, after: Version, up_to: Version, loss: Loss) {
+    pub(crate) fn lose_versions(
+        &mut self,
+        key: KeyId,
+        after: Version,
+        up_to: Version,
+        loss: LossCause,
+    ) {
         if let Oracle::Live(ledger) = &self.oracle {
             self.lost_writes
                 .add(ledger, key, after.number(), up_to.number(), loss);

@@ -52,7 +52,7 @@ impl ReceivedChanges {
 
     /// Why the current version at `read_at` was none that a read has missed; `None` if it was one.
     /// The first of these committed in the source at `first_missed`.
-    pub(crate) fn why_lacked(
+    pub(crate) fn staleness_cause(
         &self,
         key: KeyId,
         first_missed: Time,

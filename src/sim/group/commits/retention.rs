@@ -21,13 +21,13 @@ const MESSAGE_MARGIN: Duration = Duration::from_secs(10);
 const COMMITS_BEFORE_COLLECTION: u64 = 1 << 15;
 
 /// The longest random time to live is estimated from a thousand draws, but a trial has millions.
-const MARGIN_OF_RANDOM_TTL: f64 = 3.0;
+const RANDOM_TTL_SAFETY_FACTOR: f64 = 3.0;
 
 /// Decides when the old versions of each key are freed.
 pub(crate) struct Retention {
     garbage_collection: GarbageCollection,
     /// How long a version is kept after it has left all replicas.
-    duration: Duration,
+    grace_period: Duration,
     commits: u64,
     checkpoints: KeyMap<Checkpoint>,
 }
@@ -57,17 +57,20 @@ impl RetentionRules {
 
         // Flows ask when a version was replaced, and the rows of traces may set any time to live.
         let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
-        let needs_all =
+        let needs_full_history =
             steps.any(|step| step.requirement.is_some()) || case.trace_clients().next().is_some();
 
-        let lengths = trial.faults.iter().map(|it| it.until.since(it.from));
+        let fault_durations = trial
+            .faults
+            .iter()
+            .map(|fault| fault.until.since(fault.from));
         RetentionRules {
-            garbage_collection: if needs_all {
+            garbage_collection: if needs_full_history {
                 GarbageCollection::Never
             } else {
                 trial.garbage_collection
             },
-            longest_fault: lengths.max().unwrap_or(Duration::ZERO),
+            longest_fault: fault_durations.max().unwrap_or(Duration::ZERO),
             loses_disks: case.faults.iter().any(|fault| fault.effect.loses_disk()),
             simulated_span: case.simulated_span(),
         }
@@ -91,11 +94,11 @@ impl Retention {
             GarbageCollection::WhenLarge => MESSAGE_MARGIN + rules.longest_fault,
             GarbageCollection::Always => Duration::ZERO,
         };
-        let duration = time_in_caches(spec) + margin;
-        if duration < rules.simulated_span {
+        let grace_period = max_cache_lifetime(spec) + margin;
+        if grace_period < rules.simulated_span {
             Some(Retention {
                 garbage_collection: rules.garbage_collection,
-                duration,
+                grace_period,
                 commits: 0,
                 checkpoints: KeyMap::default(),
             })
@@ -105,7 +108,7 @@ impl Retention {
     }
 
     /// Handles a commit of a key. Returns the oldest version to keep, if it is time to free.
-    fn note_commit(
+    fn record_commit(
         &mut self,
         key: KeyId,
         now: Time,
@@ -121,7 +124,7 @@ impl Retention {
 
         let next = || Checkpoint {
             oldest: oldest_at_replicas(),
-            due: now + self.duration,
+            due: now + self.grace_period,
         };
         let checkpoint = self.checkpoints.get_or_insert_with(key, next);
         (checkpoint.due < now).then(|| std::mem::replace(checkpoint, next()).oldest)
@@ -129,12 +132,12 @@ impl Retention {
 }
 
 /// How long caches can serve a value after it has left the replicas.
-fn time_in_caches(spec: &Namespace) -> Duration {
+fn max_cache_lifetime(spec: &Namespace) -> Duration {
     let mut total = Duration::ZERO;
     for tier in spec.lifetimes() {
         let mut nanos = tier.max_until_renewal().as_nanos() as f64;
         if tier.random_ttl.is_some() {
-            nanos *= MARGIN_OF_RANDOM_TTL;
+            nanos *= RANDOM_TTL_SAFETY_FACTOR;
         }
         total += Duration::from_nanos_f64(nanos) + tier.extra_on_error;
     }
@@ -151,18 +154,18 @@ impl ReplicaGroup<'_> {
         };
         let oldest_at_replicas = || {
             let replicas = self.placement.replicas();
-            let holders =
-                replicas.filter(|&at| self.spec.policy.may_store(at, key, &self.placement));
+            let holders = replicas
+                .filter(|&replica| self.spec.policy.may_store(replica, key, &self.placement));
             let held = holders.map(|replica| self.replicas.latest_version(replica, key));
             held.min().expect("some replica stores each key")
         };
-        let Some(oldest) = retention.note_commit(key, now, oldest_at_replicas) else {
+        let Some(oldest) = retention.record_commit(key, now, oldest_at_replicas) else {
             return;
         };
 
         let on_freed = |freed: FreedVersion| {
             self.replicas.free_expiry(key, freed.number);
-            self.commits.lost_writes.note_freed(key, freed);
+            self.commits.lost_writes.record_freed(key, freed);
         };
         let Some(kept_since) = ledger.free_before(key, oldest, on_freed) else {
             return;

@@ -7,7 +7,7 @@
 
 use edgelag_base::{Duration, ReplicaIx, Time};
 use edgelag_model::faults::LinkEnds;
-use edgelag_model::replication::{ExchangeKind, Message, Participant};
+use edgelag_model::replication::{Message, Participant, ReplicaOpKind};
 
 use crate::context::Context;
 use crate::event::MembershipChange;
@@ -20,12 +20,12 @@ use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
 
 /// Time between two requests for missed writes, while older writes are still on their way.
-const REPEAT_AFTER: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Round trips to open a connection for a log, before missed writes can be requested over it. After
 /// a restart, replicas of Redis 7.0 and PostgreSQL 15 were measured to catch up after five round
 /// trips in all (tools/validation).
-const ROUND_TRIPS_TO_CONNECT: u64 = 4;
+const HANDSHAKE_ROUND_TRIPS: u64 = 4;
 
 /// The state of the connection over which a replica requests missed writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -37,13 +37,13 @@ enum Connection {
 
 impl ReplicaGroup<'_> {
     /// Starts the catch-up of a replica that is up again, if the policy resends missed writes.
-    pub(super) fn begin_catch_up(&mut self, context: &mut Context, replica: ReplicaIx) {
+    pub(super) fn start_catch_up(&mut self, context: &mut Context, replica: ReplicaIx) {
         if !self.spec.policy.resends_missed() {
             return;
         }
 
-        if self.leader_of(replica) != Some(replica) && self.placement.count() > 1 {
-            self.membership[replica].begin_catch_up();
+        if self.leader_for_replica(replica) != Some(replica) && self.placement.count() > 1 {
+            self.membership[replica].start_catch_up();
         }
         self.membership[replica].reconnect(context.now());
 
@@ -55,34 +55,34 @@ impl ReplicaGroup<'_> {
         } else {
             self.request_missed(context, replica, Connection::Closed);
         }
-        self.retry_requests_to(context, replica);
+        self.retry_stalled_catch_ups(context, replica);
     }
 
     /// Starts the catch-up of a replica that has entered a new term, unless it lacks nothing. One
     /// that is down catches up when it returns.
     pub(super) fn follow_new_leader(&mut self, context: &mut Context, replica: ReplicaIx) {
-        let Some(leader) = self.leader_of(replica) else {
+        let Some(leader) = self.leader_for_replica(replica) else {
             return;
         };
 
         let is_behind = self.membership[replica].is_catching_up()
             || !self.missing_from(replica, &[leader]).is_empty();
         if is_behind && self.membership[replica].is_up() {
-            self.membership[replica].begin_catch_up();
+            self.membership[replica].start_catch_up();
             self.request_missed(context, replica, Connection::Closed);
         }
     }
 
     /// Whether a replica answers requests for missed writes: the leader does; without one, all do.
     fn is_source(&self, replica: ReplicaIx) -> bool {
-        self.leader_of(replica)
+        self.leader_for_replica(replica)
             .is_none_or(|leader| leader == replica)
     }
 
     /// Repeats failed requests for missed writes, if a replica that has become available can answer
     /// them.
-    fn retry_requests_to(&mut self, context: &mut Context, available: ReplicaIx) {
-        if !self.is_source(available) {
+    fn retry_stalled_catch_ups(&mut self, context: &mut Context, recovered_replica: ReplicaIx) {
+        if !self.is_source(recovered_replica) {
             return;
         }
 
@@ -130,7 +130,7 @@ impl ReplicaGroup<'_> {
         let mut delay = transit.delay;
         if connection == Connection::Closed && self.keeps_connections() {
             let round_trip = self.base_round_trip(context, replica, source);
-            delay += Duration::from_nanos(ROUND_TRIPS_TO_CONNECT * round_trip.as_nanos());
+            delay += Duration::from_nanos(HANDSHAKE_ROUND_TRIPS * round_trip.as_nanos());
         }
         self.membership[replica].missed_until = context.now();
         self.schedule_request(context, replica, delay);
@@ -144,8 +144,8 @@ impl ReplicaGroup<'_> {
 
     /// Answers a replica's request for missed writes, which has reached its source.
     pub(super) fn send_missed(&mut self, context: &mut Context, replica: ReplicaIx) {
-        if let Some(response) = self.response_to(context, replica) {
-            let delay = response.arrives.since(context.now());
+        if let Some(response) = self.catch_up_response(context, replica) {
+            let delay = response.arrives_at.since(context.now());
             self.membership[replica].expect_response(response);
             self.schedule_change(context, delay, MembershipChange::ReceivesMissed(replica));
             self.schedule_next_batch(context, replica);
@@ -180,11 +180,15 @@ impl ReplicaGroup<'_> {
 
     /// The response to a replica's request; `None` if no source can send one. Without a leader, it
     /// contains the writes of all replicas that the source can reach.
-    fn response_to(&mut self, context: &Context, replica: ReplicaIx) -> Option<CatchUpResponse> {
+    fn catch_up_response(
+        &mut self,
+        context: &Context,
+        replica: ReplicaIx,
+    ) -> Option<CatchUpResponse> {
         let source = self.source_for(context, replica)?;
         if source == replica
             || !self.membership[source].is_up()
-            || self.term_of(source) != self.term_of(replica)
+            || self.replica_term(source) != self.replica_term(replica)
         {
             return None;
         }
@@ -192,27 +196,27 @@ impl ReplicaGroup<'_> {
 
         let sources = match self.leader() {
             Some(_) => vec![source],
-            None => self.within_reach(context, source),
+            None => self.reachable_replicas(context, source),
         };
         let now = context.now();
-        let missed = self.not_received_from(replica, &sources, now);
+        let missed = self.writes_to_resend(replica, &sources, now);
         let writes = self
             .writes_to_replay(replica, &missed)
             .into_iter()
             .map(|write| context.trial.stratum_size(self.index, write.key));
         let transfer = self.spec.catch_up.transfer_time(writes.sum());
 
-        let all_sent = now + (transit.held + transfer);
-        let outage = context.first_outage(self.index, self.placement.at[source], all_sent);
+        let send_ends_at = now + (transit.held + transfer);
+        let outage = context.first_outage(self.index, self.placement.at[source], send_ends_at);
         Some(CatchUpResponse {
-            arrives: outage.unwrap_or(now + (transit.delay + transfer)),
-            term: self.term_of(source),
+            arrives_at: outage.unwrap_or(now + (transit.delay + transfer)),
+            term: self.replica_term(source),
             missed: outage.is_none().then_some(missed),
         })
     }
 
     /// Whether a replica is a follower with a replay lag.
-    fn replays_later(&self, replica: ReplicaIx) -> bool {
+    fn has_replay_lag(&self, replica: ReplicaIx) -> bool {
         let lags = self.spec.policy.lags();
         self.leader() != Some(replica) && lags.is_some_and(|lags| lags.delays_replay(replica))
     }
@@ -236,7 +240,7 @@ impl ReplicaGroup<'_> {
         if must_wait {
             self.membership.hold_back(HeldBackWrite {
                 replica,
-                exchange: hold(),
+                replica_op: hold(),
                 message,
             });
         }
@@ -275,14 +279,14 @@ impl ReplicaHandler<'_, '_> {
     /// A server has stored a missed write that was sent in this term.
     pub(crate) fn finish_missed_write(&mut self, write: ReceivedWrite, term: Term) {
         let replica = write.replica;
-        if self.group.membership[replica].is_up() && term == self.group.term_of(replica) {
+        if self.group.membership[replica].is_up() && term == self.group.replica_term(replica) {
             self.apply_or_queue(write);
         }
         self.end_missed_write(replica);
     }
 
     fn apply_or_queue(&mut self, write: ReceivedWrite) {
-        if self.group.replays_later(write.replica) {
+        if self.group.has_replay_lag(write.replica) {
             self.queue_for_replay(write, None);
         } else {
             self.apply_received(write);
@@ -319,7 +323,7 @@ impl ReplicaHandler<'_, '_> {
             return;
         }
         let missed = match response.missed {
-            Some(missed) if response.term == self.group.term_of(replica) => missed,
+            Some(missed) if response.term == self.group.replica_term(replica) => missed,
             _ => {
                 self.group
                     .request_missed(self.context, replica, Connection::Closed);
@@ -333,13 +337,13 @@ impl ReplicaHandler<'_, '_> {
         }
         if has_caught_up {
             self.group.membership[replica].end_catch_up();
-            self.note_change(replica, ReplicaChange::CaughtUp);
+            self.record_change(replica, ReplicaChange::CaughtUp);
         }
         self.group.prefer_reachable_replicas(self.context);
 
         if self.may_miss_more(replica) {
             self.group
-                .schedule_request(self.context, replica, REPEAT_AFTER);
+                .schedule_request(self.context, replica, POLL_INTERVAL);
         }
     }
 
@@ -351,11 +355,11 @@ impl ReplicaHandler<'_, '_> {
             return false;
         }
 
-        let back_since = self.group.membership[replica].back_since();
-        self.exchanges.running.iter().any(|(_, running)| {
+        let recovered_at = self.group.membership[replica].reconnected_at();
+        self.replica_ops.running.iter().any(|(_, running)| {
             running.namespace == self.group.index
-                && running.exchange.kind == ExchangeKind::Write
-                && running.exchange.begun < back_since
+                && running.replica_op.kind == ReplicaOpKind::Write
+                && running.replica_op.started_at < recovered_at
         })
     }
 
@@ -372,11 +376,11 @@ impl ReplicaHandler<'_, '_> {
         for write in self.group.membership.release_held_back() {
             // It has had its turn at a server already.
             self.deliver(
-                write.exchange.id(),
+                write.replica_op.id(),
                 Participant::Replica(write.replica),
                 write.message,
             );
-            self.release(write.exchange);
+            self.release(write.replica_op);
         }
     }
 }

@@ -9,7 +9,7 @@ use edgelag_model::replication::Election;
 use crate::context::Context;
 use crate::event::MembershipChange;
 use crate::group::ReplicaGroup;
-use crate::oracle::Loss;
+use crate::oracle::LossCause;
 use crate::replica::ReplicaHandler;
 use crate::trace::{ReplicaChange, StepKind};
 
@@ -32,11 +32,12 @@ impl ReplicaHandler<'_, '_> {
     pub(super) fn take_over(&mut self, leader: ReplicaIx) {
         let inherited = self.group.inherit(self.context, leader);
         self.store_missed(leader, &inherited);
-        self.note_change(leader, ReplicaChange::Leads);
+        self.record_change(leader, ReplicaChange::Elected);
 
         self.group.membership.leadership.regain_majority();
         self.group.membership.leadership.recover();
-        self.group.begin_term(self.context, leader, Loss::Promotion);
+        self.group
+            .start_term(self.context, leader, LossCause::Promotion);
         self.group.update_cut_off(self.context);
         self.resend_parked();
     }
@@ -63,14 +64,14 @@ impl ReplicaGroup<'_> {
             self.membership.leadership.recover();
             self.membership.leadership.end_election();
         } else if !self.membership.leadership.is_electing() {
-            self.begin_election(context, leader, rules);
+            self.start_election(context, leader, rules);
         }
 
         self.review_failback(context);
     }
 
     /// Schedules the end of an election. Does nothing if no replica can lead.
-    fn begin_election(&mut self, context: &mut Context, old_leader: ReplicaIx, rules: Election) {
+    fn start_election(&mut self, context: &mut Context, old_leader: ReplicaIx, rules: Election) {
         let outcome = if rules.is_promotion() {
             // The time also runs while there is no backup to promote.
             let now = context.now();
@@ -84,7 +85,7 @@ impl ReplicaGroup<'_> {
             return;
         };
 
-        let election = self.membership.leadership.begin_election();
+        let election = self.membership.leadership.start_election();
         let elected = MembershipChange::Elected {
             candidate,
             election,
@@ -98,7 +99,7 @@ impl ReplicaGroup<'_> {
             .placement
             .replicas()
             .filter(|&replica| rules.electable.contains(replica) && self.can_lead(context, replica))
-            .map(|replica| (self.election_timer(context, replica, rules), replica))
+            .map(|replica| (self.election_timeout(context, replica, rules), replica))
             .min()?;
 
         let mut round_trips: Vec<Duration> = self
@@ -110,16 +111,21 @@ impl ReplicaGroup<'_> {
     }
 
     /// The time from the loss of the leader until a follower asks for votes.
-    fn election_timer(&self, context: &Context, follower: ReplicaIx, rules: Election) -> Duration {
+    fn election_timeout(
+        &self,
+        context: &Context,
+        follower: ReplicaIx,
+        rules: Election,
+    ) -> Duration {
         // By name, so that the order of the list of replicas decides nothing.
         let location = self.placement.at[follower];
         let earlier = &self.placement.at[..follower.index()];
-        let number_at_location = earlier.iter().filter(|&&other| other == location).count();
+        let local_index = earlier.iter().filter(|&&other| other == location).count();
         let stream = self
             .stream
             .named("election")
             .named(&context.trial.case.locations[location].name)
-            .substream(number_at_location as u64)
+            .substream(local_index as u64)
             .substream(context.now().label());
 
         let jitter = stream.rng().random_range(0..=rules.timeout.as_nanos());
@@ -133,13 +139,13 @@ impl ReplicaGroup<'_> {
             return self.can_lead(context, candidate).then_some(candidate);
         }
 
-        let instead_of = self.leader()?;
-        let replica = self.backup_to_promote(context, instead_of)?;
+        let old_primary = self.leader()?;
+        let replica = self.backup_to_promote(context, old_primary)?;
         let promoted = StepKind::Promoted {
             replica,
-            instead_of,
+            old_primary,
         };
-        context.note_for_all_keys(self.index, promoted);
+        context.record_namespace_step(self.index, promoted);
         Some(replica)
     }
 
@@ -168,7 +174,7 @@ impl ReplicaGroup<'_> {
         rules: Election,
     ) -> impl Iterator<Item = ReplicaIx> {
         self.placement.replicas().filter(move |&voter| {
-            rules.voters.contains(voter) && self.can_ask(context, replica, voter)
+            rules.voters.contains(voter) && self.can_query(context, replica, voter)
         })
     }
 }

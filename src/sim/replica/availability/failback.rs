@@ -44,13 +44,13 @@ impl ReplicaHandler<'_, '_> {
     }
 
     fn leader_has_requests_in_flight(&mut self) -> bool {
-        self.exchanges.running.iter_mut().any(|(_, running)| {
+        self.replica_ops.running.iter_mut().any(|(_, running)| {
             running.namespace == self.group.index
                 && !running.is_probe
                 && running.is_accepted
-                && !running.is_answered
+                && !running.has_result
                 && running.response.is_none()
-                && self.group.needs_stable_leader(&running.exchange)
+                && self.group.needs_stable_leader(&running.replica_op)
         })
     }
 }
@@ -81,18 +81,19 @@ impl ReplicaGroup<'_> {
         let electable = self.spec.policy.election()?.electable;
         let preferred = self
             .placement
-            .location_of(self.spec.policy.initial_leader()?);
+            .enclosing_location(self.spec.policy.initial_leader()?);
         let leader = self.leader()?;
-        if self.placement.location_of(leader) == preferred || !self.can_lead(context, leader) {
+        if self.placement.enclosing_location(leader) == preferred || !self.can_lead(context, leader)
+        {
             return None;
         }
 
         self.placement.replicas().find(|&replica| {
             electable.contains(replica)
-                && self.placement.location_of(replica) == preferred
+                && self.placement.enclosing_location(replica) == preferred
                 && !self.membership[replica].is_catching_up()
                 && self.can_lead(context, replica)
-                && self.can_ask(context, replica, leader)
+                && self.can_query(context, replica, leader)
         })
     }
 }

@@ -17,7 +17,7 @@ impl ReplicaHandler<'_, '_> {
         }
 
         match change {
-            MembershipChange::Down(replica) => self.begin_outage(replica),
+            MembershipChange::Down(replica) => self.start_outage(replica),
             MembershipChange::Detected(replica) => self.detect_outage(replica),
             MembershipChange::Up(replica) => self.end_outage(replica),
             MembershipChange::Restarts(replica) => {
@@ -28,7 +28,7 @@ impl ReplicaHandler<'_, '_> {
             MembershipChange::FailbackDue => self.advance_failback(),
             MembershipChange::CopiesData { replica, loss } => {
                 if self.group.membership[replica].is_rebuilding(loss) {
-                    self.group.begin_rebuild(self.context, replica);
+                    self.group.start_rebuild(self.context, replica);
                 }
             }
             MembershipChange::DataCopied { replica, loss } => {
@@ -61,10 +61,10 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Takes a replica down, unless another fault already does.
-    fn begin_outage(&mut self, replica: ReplicaIx) {
-        let is_first = self.group.membership[replica].begin_outage();
+    fn start_outage(&mut self, replica: ReplicaIx) {
+        let is_first = self.group.membership[replica].start_outage();
         if is_first {
-            self.note_change(replica, ReplicaChange::Down);
+            self.record_change(replica, ReplicaChange::Down);
             self.group.elect_if_needed(self.context);
         }
     }
@@ -84,32 +84,32 @@ impl ReplicaHandler<'_, '_> {
         }
 
         if self.group.membership[replica].has_disk()
-            || self.group.return_empty(self.context, replica)
+            || self.group.try_restart_empty(self.context, replica)
         {
             self.return_to_service(replica);
         } else {
-            self.group.begin_rebuild(self.context, replica);
+            self.group.start_rebuild(self.context, replica);
         }
     }
 
     /// Returns a replica to service that is up again and has its data. The others learn of it at
     /// once.
     fn return_to_service(&mut self, replica: ReplicaIx) {
-        self.note_change(replica, ReplicaChange::Up);
+        self.record_change(replica, ReplicaChange::Up);
         self.replay_due_writes(replica);
 
         self.group.membership[replica].detect();
         self.group.elect_if_needed(self.context);
-        self.group.begin_catch_up(self.context, replica);
+        self.group.start_catch_up(self.context, replica);
         self.group.prefer_reachable_replicas(self.context);
 
         self.resend_parked();
     }
 
     /// Records a change of a replica in the trace, if a key of its namespace is traced.
-    pub(super) fn note_change(&mut self, replica: ReplicaIx, change: ReplicaChange) {
+    pub(super) fn record_change(&mut self, replica: ReplicaIx, change: ReplicaChange) {
         self.context
-            .note_for_all_keys(self.group.index, StepKind::Changed { replica, change });
+            .record_namespace_step(self.group.index, StepKind::Changed { replica, change });
     }
 }
 
@@ -122,6 +122,6 @@ impl ReplicaGroup<'_> {
         change: MembershipChange,
     ) {
         let event = Event::Membership(self.index, change);
-        context.after(delay, priority::WRITE, event);
+        context.schedule_after(delay, priority::WRITE, event);
     }
 }

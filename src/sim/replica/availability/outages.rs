@@ -2,7 +2,7 @@
 
 use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::conflicts::ClockFault;
-use edgelag_model::faults::{Fault, FaultEffect, LinkEnds, LinkImpairment, Schedule};
+use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, LinkEnds, LinkImpairment};
 
 use crate::context::Context;
 use crate::event::{FaultPhase, MembershipChange};
@@ -11,12 +11,12 @@ use crate::replica::ReplicaHandler;
 
 impl ReplicaHandler<'_, '_> {
     /// Applies a phase of a fault that began at `since`.
-    pub(crate) fn apply_fault(&mut self, fault: &Fault, since: Time, phase: FaultPhase) {
+    pub(crate) fn apply_fault(&mut self, fault: &Fault, started_at: Time, phase: FaultPhase) {
         let effect = &fault.effect;
         let loses_disk = effect.loses_disk() && self.group.spec.restart_after.is_none();
         match effect {
             FaultEffect::Link { ends, impairment } => {
-                self.change_links(ends, *impairment, phase);
+                self.apply_link_fault(ends, *impairment, phase);
                 if phase == FaultPhase::Ends && self.group.spec.policy.promotes() {
                     self.group.schedule_change(
                         self.context,
@@ -29,17 +29,17 @@ impl ReplicaHandler<'_, '_> {
                 at, caches_only, ..
             } => {
                 if !caches_only {
-                    self.change_sites(at, phase, loses_disk);
+                    self.apply_location_fault(at, phase, loses_disk);
                 }
             }
             FaultEffect::Replicas { namespaces, at, .. } => {
                 if namespaces.contains(&self.group.index) {
                     match self.group.spec.restart_after {
                         // A fault without timing describes a lasting state, not a crash.
-                        Some(delay) if !matches!(fault.schedule, Schedule::Always) => {
-                            self.change_managed_replicas(at, phase, since + delay);
+                        Some(delay) if !matches!(fault.schedule, FaultSchedule::Always) => {
+                            self.apply_managed_outage(at, phase, started_at + delay);
                         }
-                        _ => self.change_replicas_at(at, phase, loses_disk),
+                        _ => self.apply_outage_at(at, phase, loses_disk),
                     }
                 }
             }
@@ -47,11 +47,11 @@ impl ReplicaHandler<'_, '_> {
                 for &location in at {
                     let fault = ClockFault {
                         location,
-                        since,
-                        ahead: *ahead,
+                        starts_at: started_at,
+                        offset_nanos: *ahead,
                         drift: *drift,
                     };
-                    self.group.change_clock_fault(fault, phase);
+                    self.group.apply_clock_fault(fault, phase);
                 }
             }
             // These change no state. Whatever they affect looks at the active faults.
@@ -73,82 +73,92 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Applies a fault of sites to the coordinators and replicas that a namespace has there.
-    fn change_sites(&mut self, sites: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
+    fn apply_location_fault(
+        &mut self,
+        locations: &[LocationIx],
+        phase: FaultPhase,
+        loses_disk: bool,
+    ) {
         match phase {
-            FaultPhase::Begins => self.group.membership.begin_location_outage(sites),
+            FaultPhase::Starts => self.group.membership.start_location_outage(locations),
             FaultPhase::Detected => {}
-            FaultPhase::Ends => self.group.membership.end_location_outage(sites),
+            FaultPhase::Ends => self.group.membership.end_location_outage(locations),
         }
 
         // A coordinator without a replica can have hints on its disk.
-        if loses_disk && phase == FaultPhase::Begins {
-            for &site in sites {
+        if loses_disk && phase == FaultPhase::Starts {
+            for &location in locations {
                 self.group
                     .membership
-                    .note_lost_disk(site, self.context.now());
+                    .record_disk_loss(location, self.context.now());
             }
         }
 
-        self.change_replicas_at(sites, phase, loses_disk);
+        self.apply_outage_at(locations, phase, loses_disk);
 
-        if phase != FaultPhase::Begins {
+        if phase != FaultPhase::Starts {
             self.group.update_known_links(self.context);
         }
     }
 
     /// Applies a fault that takes the replicas at these locations down.
-    fn change_replicas_at(&mut self, at: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
+    fn apply_outage_at(&mut self, locations: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
         let placement = &self.group.spec.placement;
         for replica in self.replicas_by_name() {
-            if at.contains(&placement.at[replica]) {
-                self.change_replica(replica, phase, loses_disk);
+            if locations.contains(&placement.at[replica]) {
+                self.apply_outage(replica, phase, loses_disk);
             }
         }
     }
 
     /// Takes replicas down until their fault ends or they `restart`, whichever comes first.
-    fn change_managed_replicas(&mut self, at: &[LocationIx], phase: FaultPhase, restart: Time) {
+    fn apply_managed_outage(
+        &mut self,
+        locations: &[LocationIx],
+        phase: FaultPhase,
+        restarts_at: Time,
+    ) {
         let now = self.context.now();
         for replica in self.replicas_by_name() {
-            if !at.contains(&self.group.placement.at[replica]) {
+            if !locations.contains(&self.group.placement.at[replica]) {
                 continue;
             }
 
             let applies = match phase {
-                FaultPhase::Begins if restart <= now => false,
-                FaultPhase::Begins => {
-                    self.group.membership[replica].plan_restart(restart);
+                FaultPhase::Starts if restarts_at <= now => false,
+                FaultPhase::Starts => {
+                    self.group.membership[replica].plan_restart(restarts_at);
                     self.group.schedule_change(
                         self.context,
-                        restart.since(now),
+                        restarts_at.since(now),
                         MembershipChange::Restarts(replica),
                     );
                     true
                 }
-                FaultPhase::Detected => now < restart,
-                FaultPhase::Ends => self.group.membership[replica].take_restart(restart),
+                FaultPhase::Detected => now < restarts_at,
+                FaultPhase::Ends => self.group.membership[replica].take_restart(restarts_at),
             };
             if applies {
-                self.apply_membership_change(phase.change_of(replica));
+                self.apply_membership_change(phase.membership_change(replica));
             }
         }
     }
 
     /// Applies a fault that takes a replica down.
-    fn change_replica(&mut self, replica: ReplicaIx, phase: FaultPhase, loses_disk: bool) {
-        if loses_disk && phase == FaultPhase::Begins {
+    fn apply_outage(&mut self, replica: ReplicaIx, phase: FaultPhase, loses_disk: bool) {
+        if loses_disk && phase == FaultPhase::Starts {
             let location = self.group.placement.at[replica];
             self.group
                 .membership
-                .note_lost_disk(location, self.context.now());
+                .record_disk_loss(location, self.context.now());
             self.group.lose_disk(self.context, replica);
         }
-        self.apply_membership_change(phase.change_of(replica));
+        self.apply_membership_change(phase.membership_change(replica));
     }
 
     /// Applies a link fault. A leader that is cut off is replaced, and one that reaches its
     /// successor steps down. Locations avoid replicas that they know to be unreachable.
-    fn change_links(&mut self, ends: &LinkEnds, impairment: LinkImpairment, phase: FaultPhase) {
+    fn apply_link_fault(&mut self, ends: &LinkEnds, impairment: LinkImpairment, phase: FaultPhase) {
         if matches!(impairment, LinkImpairment::Slow { .. }) {
             return;
         }
@@ -156,7 +166,7 @@ impl ReplicaHandler<'_, '_> {
         if self.group.spec.has_faults {
             self.group.review_leadership(self.context);
         }
-        if phase != FaultPhase::Begins {
+        if phase != FaultPhase::Starts {
             self.group.update_known_links(self.context);
             self.resend_parked();
         }
@@ -179,9 +189,9 @@ impl ReplicaHandler<'_, '_> {
 
 impl FaultPhase {
     /// The change of a replica that the fault takes down.
-    fn change_of(self, replica: ReplicaIx) -> MembershipChange {
+    fn membership_change(self, replica: ReplicaIx) -> MembershipChange {
         match self {
-            FaultPhase::Begins => MembershipChange::Down(replica),
+            FaultPhase::Starts => MembershipChange::Down(replica),
             FaultPhase::Detected => MembershipChange::Detected(replica),
             FaultPhase::Ends => MembershipChange::Up(replica),
         }
@@ -191,17 +201,17 @@ impl FaultPhase {
 impl ReplicaGroup<'_> {
     /// Updates who leads, and who knows it, after links have changed.
     pub(super) fn review_leadership(&mut self, context: &mut Context) {
-        self.spread_terms(context);
+        self.propagate_terms(context);
         self.update_cut_off(context);
         self.elect_if_needed(context);
     }
 
-    fn change_clock_fault(&mut self, fault: ClockFault, phase: FaultPhase) {
+    fn apply_clock_fault(&mut self, fault: ClockFault, phase: FaultPhase) {
         let Some(clocks) = &mut self.clocks else {
             return;
         };
         match phase {
-            FaultPhase::Begins => clocks.begin_fault(fault),
+            FaultPhase::Starts => clocks.start_fault(fault),
             FaultPhase::Detected => {}
             FaultPhase::Ends => clocks.end_fault(fault),
         }

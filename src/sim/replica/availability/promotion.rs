@@ -38,14 +38,14 @@ impl ReplicaGroup<'_> {
             return true;
         }
 
-        let own = self.placement.at[replica];
-        let locations = context.trial.case.locations.len();
-        let is_alone = (0..locations)
+        let location = self.placement.at[replica];
+        let location_count = context.trial.case.locations.len();
+        let is_isolated = (0..location_count)
             .map(LocationIx::from_position)
-            .all(|other| other == own || !faults.are_connected(own, other));
+            .all(|other| other == location || !faults.are_connected(location, other));
         // With only two locations, a cut leaves both alone. Then only the location that the fault
         // names counts as cut off from the service.
-        is_alone && (locations > 2 || faults.is_cut_at(own))
+        is_isolated && (location_count > 2 || faults.is_cut_at(location))
     }
 
     /// The backup that replaces a primary which is down or cut off: the nearest one that is up,
@@ -68,6 +68,6 @@ impl ReplicaGroup<'_> {
             .filter(|&backup| {
                 !is_primary_up || (!is_cut_off(backup) && !self.reaches(context, backup, primary))
             })
-            .min_by_key(|&backup| (is_cut_off(backup), Reverse(self.term_of(backup))))
+            .min_by_key(|&backup| (is_cut_off(backup), Reverse(self.replica_term(backup))))
     }
 }

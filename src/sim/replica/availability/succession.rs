@@ -7,12 +7,17 @@ use crate::context::Context;
 use crate::group::ReplicaGroup;
 use crate::group::membership::MissedWrite;
 use crate::group::terms::{OldTerm, SurvivingVersions, Term};
-use crate::oracle::Loss;
+use crate::oracle::LossCause;
 
 impl ReplicaGroup<'_> {
     /// Begins a term in which `leader` continues from the data that it has now. All later versions
     /// are lost, for the reason `loss`.
-    pub(super) fn begin_term(&mut self, context: &mut Context, leader: ReplicaIx, loss: Loss) {
+    pub(super) fn start_term(
+        &mut self,
+        context: &mut Context,
+        leader: ReplicaIx,
+        cause: LossCause,
+    ) {
         let keys = self.replicas.received_keys();
         let surviving = SurvivingVersions {
             written: keys
@@ -24,55 +29,62 @@ impl ReplicaGroup<'_> {
 
         // The leader has not heard that its predecessor went on without its disk. So it still has
         // writes that seemed lost.
-        let term = self.term_of(leader);
+        let term = self.replica_term(leader);
         if term != self.terms.current() {
-            self.terms.revive(term, &surviving, loss);
+            self.terms.revive(term, &surviving, cause);
             for &key in &keys {
-                self.commits.lost_writes.note_stored(key, surviving.of(key));
+                self.commits
+                    .lost_writes
+                    .record_stored(key, surviving.get(key));
             }
         }
 
         for key in keys {
             let newest = self.newest_surviving(key);
             self.commits
-                .lose_versions(key, surviving.of(key), newest, loss);
+                .lose_versions(key, surviving.get(key), newest, cause);
         }
 
-        let ended = OldTerm {
+        let old_term = OldTerm {
             term: self.terms.current(),
             leader: self.leader().unwrap_or(leader),
             surviving,
-            loss,
+            loss: cause,
         };
-        let locations = context.trial.case.locations.len();
-        self.terms.begin(ended, locations, &mut self.replicas);
+        let location_count = context.trial.case.locations.len();
+        self.terms
+            .advance(old_term, location_count, &mut self.replicas);
         if self.leader() != Some(leader) {
-            self.terms.note_takeover(context.now());
-            self.outdated_placement = Some(Box::new(self.placement_of_clients().clone()));
+            self.terms.record_takeover(context.now());
+            self.outdated_placement = Some(Box::new(self.client_placement().clone()));
         }
 
         self.membership[leader].end_catch_up();
         self.placement.to_mut().leader = Some(leader);
-        self.spread_terms(context);
+        self.propagate_terms(context);
     }
 
     /// Moves each location to the latest term that it can learn of now.
-    pub(super) fn spread_terms(&mut self, context: &mut Context) {
+    pub(super) fn propagate_terms(&mut self, context: &mut Context) {
         if self.terms.old().is_empty() {
             return;
         }
         let locations = (0..context.trial.case.locations.len()).map(LocationIx::from_position);
-        let before: Vec<Term> = self.placement.replicas().map(|r| self.term_of(r)).collect();
+        let previous_terms: Vec<Term> = self
+            .placement
+            .replicas()
+            .map(|r| self.replica_term(r))
+            .collect();
 
         // A primary that steps down tells its own side, which takes another round.
-        let mut has_spread = true;
-        while has_spread {
-            has_spread = false;
+        let mut changed = true;
+        while changed {
+            changed = false;
             for location in locations.clone() {
                 let term = self.latest_term_known_at(context, location);
                 if term > self.terms.at(location) {
                     self.enter_term(context, location, term);
-                    has_spread = true;
+                    changed = true;
                 }
             }
         }
@@ -88,7 +100,7 @@ impl ReplicaGroup<'_> {
         self.placement.to_mut().believed_leaders = believed_leaders;
 
         for replica in self.placement.replicas() {
-            if self.term_of(replica) != before[replica] {
+            if self.replica_term(replica) != previous_terms[replica] {
                 self.follow_new_leader(context, replica);
             }
         }
@@ -120,7 +132,7 @@ impl ReplicaGroup<'_> {
         let mut latest = self.terms.at(location);
         for old in self.terms.old() {
             if reaches(old.leader) {
-                latest = latest.max(self.term_of(old.leader));
+                latest = latest.max(self.replica_term(old.leader));
             }
         }
         latest
@@ -139,8 +151,9 @@ impl ReplicaGroup<'_> {
             .collect();
 
         for &replica in &replicas {
-            self.unapplied
-                .drop_if(replica, |write| write.version > old.surviving.of(write.key));
+            self.unapplied.drop_if(replica, |write| {
+                write.version > old.surviving.get(write.key)
+            });
         }
         for replica in replicas {
             for key in self.replicas.received_keys() {

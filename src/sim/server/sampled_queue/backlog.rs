@@ -16,7 +16,7 @@ const CONVINCING_QUANTA: f64 = 30.0;
 const STEADY_QUANTA: f64 = 50.0;
 
 /// A bounded queue that holds fewer quanta is too short for a fluid model.
-const RESOLVED_QUANTA: f64 = 60.0;
+const MIN_CAPACITY_QUANTA: f64 = 60.0;
 
 /// An estimated utilization.
 #[derive(Clone, Copy, Default)]
@@ -151,10 +151,10 @@ impl Backlog {
     }
 
     fn ceiling(&self) -> f64 {
-        self.limit.max(RESOLVED_QUANTA * self.quantum)
+        self.limit.max(MIN_CAPACITY_QUANTA * self.quantum)
     }
 
     fn is_too_short(&self) -> bool {
-        self.limit < RESOLVED_QUANTA * self.quantum
+        self.limit < MIN_CAPACITY_QUANTA * self.quantum
     }
 }

@@ -13,7 +13,7 @@ const BUCKET_REQUESTS: u64 = 16;
 const BUCKETS_PER_SIZE: usize = 4;
 
 /// The standard errors that make a change significant. Chance gets there once in millions of tests.
-const SIGNIFICANCE: f64 = 5.0;
+const CRITICAL_Z_SCORE: f64 = 5.0;
 
 /// Totals over an interval.
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,7 +23,7 @@ pub(super) struct Totals {
     exposure: f64,
     work: f64,
     /// The sum of each request's squared work, which is the variance of `work`.
-    squares: f64,
+    sum_squares: f64,
 }
 
 impl Totals {
@@ -33,12 +33,12 @@ impl Totals {
     }
 
     pub(super) fn standard_error(self) -> f64 {
-        self.squares.sqrt() / self.nonzero_exposure()
+        self.sum_squares.sqrt() / self.nonzero_exposure()
     }
 
     /// Returns the work of a typical sampled request, which sets the scale of the sampling noise.
     pub(super) fn quantum(self) -> f64 {
-        self.squares / self.work.max(f64::MIN_POSITIVE)
+        self.sum_squares / self.work.max(f64::MIN_POSITIVE)
     }
 
     fn nonzero_exposure(self) -> f64 {
@@ -50,13 +50,13 @@ impl Totals {
             requests: self.requests - part.requests,
             exposure: self.exposure - part.exposure,
             work: (self.work - part.work).max(0.0),
-            squares: (self.squares - part.squares).max(0.0),
+            sum_squares: (self.sum_squares - part.sum_squares).max(0.0),
         }
     }
 
     /// Returns the squared z-score of the difference between two rates. The square root of a
     /// Poisson count is close to normal, even for small counts.
-    fn contrast(self, other: Totals) -> f64 {
+    fn squared_z_score(self, other: Totals) -> f64 {
         let difference = self.rate().sqrt() - other.rate().sqrt();
         let inverse_exposure = 1.0 / self.nonzero_exposure() + 1.0 / other.nonzero_exposure();
         let variance = self.quantum().max(other.quantum()) * inverse_exposure / 4.0;
@@ -69,7 +69,7 @@ impl AddAssign for Totals {
         self.requests += other.requests;
         self.exposure += other.exposure;
         self.work += other.work;
-        self.squares += other.squares;
+        self.sum_squares += other.sum_squares;
     }
 }
 
@@ -90,7 +90,7 @@ impl LoadEstimator {
             requests: u64::from(work > 0.0),
             exposure,
             work,
-            squares: work * work,
+            sum_squares: work * work,
         };
         self.open_bucket += request;
         self.window += request;
@@ -98,7 +98,7 @@ impl LoadEstimator {
 
         if self.open_bucket.requests == BUCKET_REQUESTS {
             self.buckets.push(std::mem::take(&mut self.open_bucket));
-            self.cut_at_change();
+            self.truncate_at_change_point();
             self.merge_buckets();
         }
     }
@@ -110,21 +110,21 @@ impl LoadEstimator {
         };
     }
 
-    fn cut_at_change(&mut self) {
+    fn truncate_at_change_point(&mut self) {
         let mut recent = Totals::default();
-        let mut best = SIGNIFICANCE * SIGNIFICANCE;
+        let mut best_score = CRITICAL_Z_SCORE * CRITICAL_Z_SCORE;
         let mut change = None;
-        for (position, &bucket) in self.buckets.iter().enumerate().skip(1).rev() {
+        for (index, &bucket) in self.buckets.iter().enumerate().skip(1).rev() {
             recent += bucket;
-            let contrast = recent.contrast(self.window.without(recent));
-            if contrast > best {
-                best = contrast;
-                change = Some((position, recent));
+            let score = recent.squared_z_score(self.window.without(recent));
+            if score > best_score {
+                best_score = score;
+                change = Some((index, recent));
             }
         }
 
-        if let Some((position, recent)) = change {
-            self.buckets.drain(..position);
+        if let Some((index, recent)) = change {
+            self.buckets.drain(..index);
             self.window = recent;
         }
     }
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_window_covers_the_time_since_the_last_change() {
+    fn window_starts_at_last_change_point() {
         let mut rng = RngStream::for_trial(1, 0).rng();
         let mut estimator = LoadEstimator::default();
         for (rate, requests) in [(0.5, 100_000), (0.9, 500), (0.2, 50_000), (0.22, 50_000)] {

@@ -28,7 +28,7 @@ use crate::server::sampled_queue::backlog::{Backlog, Conditions};
 use crate::server::sampled_queue::quorum_waits::RandomWait;
 use crate::server::sampled_queue::shadow::{STEPS_PER_VISIT, ServiceMix, ShadowQueue, Traffic};
 use crate::trial::Trial;
-use crate::trial::sample::Copies;
+use crate::trial::sample::SampleWeightKey;
 
 pub(super) use quorum_waits::QuorumWaits;
 pub(super) use shadow::Service;
@@ -43,7 +43,7 @@ pub(super) struct SampledQueue<'a> {
     mix: ServiceMix<'a>,
     slowdowns: Slowdowns,
     /// The most requests that a replication log or a purge can put just ahead of another one.
-    burst: f64,
+    max_burst: f64,
     /// The write that a catch-up is storing, if any.
     pub(super) background: Option<Service<'a>>,
     /// `None` before the first request.
@@ -83,7 +83,7 @@ impl<'a> SampledQueue<'a> {
             groups: MachineGroup::partition(trial, size),
             mix: ServiceMix::default(),
             slowdowns: Slowdowns::new(trial, resource),
-            burst: match QueueBias::for_trial(trial.number) {
+            max_burst: match QueueBias::for_trial(trial.number) {
                 QueueBias::Pessimistic => rules.tolerated_burst(resource),
                 QueueBias::Optimistic => 0.0,
             },
@@ -102,29 +102,29 @@ impl<'a> SampledQueue<'a> {
         &mut self,
         now: Time,
         service: Service<'a>,
-        copies: Copies,
+        weight_key: SampleWeightKey,
         peers: Option<&mut QuorumWaits>,
     ) -> Option<Admission> {
-        let Some(elapsed) = self.seconds_since_last_arrival(now) else {
+        let Some(elapsed) = self.advance_to(now) else {
             return Some(Admission::default());
         };
 
-        let weight = copies.queue_weight(self.trial, now, service.is_write);
+        let weight = weight_key.queue_weight(self.trial, now, service.is_write);
         self.mix.record(service, weight.max(f64::MIN_POSITIVE));
         let conditions = self.conditions(now);
 
         let sharding = self.size.sharding;
-        let keys = copies.stratum(self.trial, now);
+        let keys = weight_key.stratum(self.trial, now);
         let even_work = weight * service.mean / self.size.total_concurrency();
-        let machine = sharding.machine_of(copies.key);
-        let own = self
+        let machine = sharding.machine_for(weight_key.key);
+        let target_group = self
             .groups
             .partition_point(|group| group.machines.end <= machine);
 
         // The key stands for a whole stratum, which loads the other machines, too.
         let mut fluid_wait = None;
         for (
-            position,
+            index,
             MachineGroup {
                 machines, backlog, ..
             },
@@ -133,7 +133,7 @@ impl<'a> SampledQueue<'a> {
             let work = even_work * sharding.relative_load(&keys, machines);
             backlog.observe(elapsed, work, conditions);
             let wait = backlog.wait();
-            if position == own {
+            if index == target_group {
                 fluid_wait = wait;
             }
             if let Some(wait) = wait {
@@ -145,21 +145,27 @@ impl<'a> SampledQueue<'a> {
         self.peak_utilization = self.peak_utilization.max(busiest.lower_bound());
 
         let fluid_wait = fluid_wait?;
-        let (random, random_length) = self.visit_shadow(now, own, machine, conditions.slowdown)?;
+        let (shadow_wait, shadow_length) =
+            self.visit_shadow(now, target_group, machine, conditions.slowdown)?;
         let random_wait = match (peers, QueueBias::for_trial(self.trial.number)) {
-            (Some(peers), QueueBias::Pessimistic) => peers.share(copies, random),
-            _ => random.seconds,
+            (Some(peers), QueueBias::Pessimistic) => peers.correlate(weight_key, shadow_wait),
+            _ => shadow_wait.seconds,
         };
 
         let fluid_length = fluid_wait / self.seconds_per_request(conditions.slowdown);
         Some(Admission {
             wait: from_seconds(random_wait.max(fluid_wait)),
-            queue_length: random_length.max(fluid_length as u64),
+            queue_length: shadow_length.max(fluid_length as u64),
         })
     }
 
     /// Returns how long the busiest machine needs to fit a request into its spare capacity.
-    pub(super) fn background_time(&self, now: Time, service: Service, copies: Copies) -> Duration {
+    pub(super) fn background_time(
+        &self,
+        now: Time,
+        service: Service,
+        weight_key: SampleWeightKey,
+    ) -> Duration {
         /// Keeps one request from outlasting the overload that it started in.
         const MIN_SPARE_CAPACITY: f64 = 0.02;
 
@@ -169,8 +175,8 @@ impl<'a> SampledQueue<'a> {
         let relative_load = self
             .size
             .sharding
-            .relative_load(&copies.stratum(self.trial, now), machines);
-        let requests = copies.at_once(self.trial, now) as f64 * relative_load;
+            .relative_load(&weight_key.stratum(self.trial, now), machines);
+        let requests = weight_key.concurrent_weight(self.trial, now) as f64 * relative_load;
         let work =
             requests * service.mean * self.slowdowns.factor_at(now) / self.size.total_concurrency();
 
@@ -195,13 +201,13 @@ impl<'a> SampledQueue<'a> {
             busy: self.size.concurrency * lifetime.rate(),
             peak_busy: self.size.concurrency * self.peak_utilization,
             service: self.mix.length_biased_mean(),
-            error: lifetime.standard_error() / lifetime.rate(),
+            relative_error: lifetime.standard_error() / lifetime.rate(),
         }
     }
 
     /// Moves on to a request at `now`, bridging any gap between sampling windows. Returns `None`
     /// within a gap, and while caches warm up after one.
-    fn seconds_since_last_arrival(&mut self, now: Time) -> Option<f64> {
+    fn advance_to(&mut self, now: Time) -> Option<f64> {
         let warm_up = self.trial.queue_warm_up(now)?;
         let previous = self.last_arrival.replace(now).unwrap_or(warm_up.start);
 
@@ -228,7 +234,7 @@ impl<'a> SampledQueue<'a> {
     }
 
     fn conditions(&mut self, now: Time) -> Conditions {
-        self.slowdowns.forget_before(now);
+        self.slowdowns.prune_expired(now);
         let slowdown = self.slowdowns.factor_at(now);
         Conditions {
             traffic: self.trial.case.peak_factor_at(now),
@@ -253,17 +259,18 @@ impl<'a> SampledQueue<'a> {
         slowdown: f64,
     ) -> Option<(RandomWait, u64)> {
         // A request meets a random part of a burst of random size.
-        let ahead = self.burst * self.rng.random::<f64>() * self.rng.random::<f64>();
-        let extra_work = ahead * self.seconds_per_request(slowdown);
+        let requests_ahead = self.max_burst * self.rng.random::<f64>() * self.rng.random::<f64>();
+        let extra_work = requests_ahead * self.seconds_per_request(slowdown);
 
         let MachineGroup {
             backlog, shadows, ..
         } = &mut self.groups[group];
-        let position = machine as usize % shadows.len();
-        let shadow = &mut shadows[position];
+        let index = machine as usize % shadows.len();
+        let shadow = &mut shadows[index];
 
         let utilization = backlog.shadow_utilization();
-        if ample_servers(utilization * self.size.concurrency) + self.burst <= self.size.concurrency
+        if ample_servers(utilization * self.size.concurrency) + self.max_burst
+            <= self.size.concurrency
         {
             shadow.clear();
         } else {
@@ -297,7 +304,7 @@ impl MachineGroup {
 
         let case = trial.case;
         let is_steady = case.faults.is_empty() && !case.has_incidents() && !case.has_daily_curve();
-        let weight = case.greatest_typical_weights().reads.of_simulated;
+        let weight = case.max_typical_weights().reads.arithmetic;
         let mut groups = Vec::new();
         let mut start = 0;
         while start < size.sharding.machines {
@@ -305,12 +312,12 @@ impl MachineGroup {
                 Balance::Ranked => (2 * start).clamp(1, size.sharding.machines),
                 Balance::Even | Balance::Scattered => size.sharding.machines,
             };
-            let affordable = f64::from(end - start) * (STEPS_PER_VISIT / weight).min(1.0);
+            let shadow_budget = f64::from(end - start) * (STEPS_PER_VISIT / weight).min(1.0);
             let shadow = ShadowQueue::new(size.concurrency as u32, size.slots);
             groups.push(MachineGroup {
                 machines: start..end,
                 backlog: Backlog::new(QueueBias::for_trial(trial.number), is_steady),
-                shadows: vec![shadow; (affordable as u32).clamp(1, MAX_SHADOWS) as usize],
+                shadows: vec![shadow; (shadow_budget as u32).clamp(1, MAX_SHADOWS) as usize],
             });
             start = end;
         }
@@ -337,7 +344,7 @@ impl Slowdowns {
         Slowdowns(slowdowns.into())
     }
 
-    fn forget_before(&mut self, now: Time) {
+    fn prune_expired(&mut self, now: Time) {
         while self.0.front().is_some_and(|(times, _)| times.end <= now) {
             self.0.pop_front();
         }
@@ -361,7 +368,7 @@ fn rng_stream(trial: &Trial, resource: Resource) -> RngStream {
         Resource::Servers(station) => {
             let station = &trial.case.stations[station];
             let owner = match station.owner {
-                StationOwner::Site => trial.rng_stream,
+                StationOwner::Location => trial.rng_stream,
                 StationOwner::Namespace(index, role) => trial
                     .stream(&trial.case.namespaces[index])
                     .substream(role as u64),

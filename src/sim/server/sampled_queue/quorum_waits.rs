@@ -9,13 +9,13 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_model::case::Resource;
 
-use crate::trial::sample::Copies;
+use crate::trial::sample::SampleWeightKey;
 
 /// A request reaches all replicas within this time.
 const MAX_AGE: Duration = Duration::from_millis(500);
 
 /// Replicas whose utilizations differ by more than this have different waits.
-const MAX_DIFFERENCE: f64 = 0.03;
+const UTILIZATION_TOLERANCE: f64 = 0.03;
 
 /// The latest random wait of each key.
 #[derive(Default)]
@@ -31,19 +31,19 @@ pub(super) struct RandomWait {
 
 impl QuorumWaits {
     /// Returns the wait that the key just had at an equally busy replica, or else its `own`.
-    pub(super) fn share(&mut self, request: Copies, own: RandomWait) -> f64 {
+    pub(super) fn correlate(&mut self, request: SampleWeightKey, local_wait: RandomWait) -> f64 {
         let latest = self
             .0
             .entry((request.namespace, request.key))
-            .or_insert(own);
-        if latest.resource == own.resource || own.at.since(latest.at) > MAX_AGE {
-            *latest = own;
+            .or_insert(local_wait);
+        if latest.resource == local_wait.resource || local_wait.at.since(latest.at) > MAX_AGE {
+            *latest = local_wait;
         }
 
-        if (latest.utilization - own.utilization).abs() <= MAX_DIFFERENCE {
+        if (latest.utilization - local_wait.utilization).abs() <= UTILIZATION_TOLERANCE {
             latest.seconds
         } else {
-            own.seconds
+            local_wait.seconds
         }
     }
 }

@@ -17,9 +17,9 @@ use edgelag_base::{Duration, Rng, Time};
 pub(super) const STEPS_PER_VISIT: f64 = 12.0;
 
 /// After the load changes by this much, the queue gets extra steps to settle.
-const NOTABLE_CHANGE: f64 = 0.05;
+const SETTLING_THRESHOLD: f64 = 0.05;
 const SETTLING_STEPS_PER_SLOT: f64 = 20.0;
-const MAX_SAVED_STEPS: f64 = 100_000.0;
+const MAX_STEP_BUDGET: f64 = 100_000.0;
 
 /// The service time of one kind of request.
 #[derive(Clone, Copy)]
@@ -55,11 +55,11 @@ impl<'a> ServiceMix<'a> {
         match self
             .classes
             .iter_mut()
-            .find(|(known, _)| known.class == service.class)
+            .find(|(entry, _)| entry.class == service.class)
         {
-            Some((known, total)) => {
+            Some((entry, total)) => {
                 *total += weight;
-                known.mean += (service.mean - known.mean) * weight / *total;
+                entry.mean += (service.mean - entry.mean) * weight / *total;
             }
             None => self.classes.push((service, weight)),
         }
@@ -125,8 +125,8 @@ pub(super) struct ShadowQueue {
     free_at: BinaryHeap<Reverse<u64>>,
     /// When each waiting request reaches a server.
     starts: VecDeque<f64>,
-    visited: Time,
-    saved_steps: f64,
+    last_visit: Time,
+    step_budget: f64,
     settled_utilization: f64,
 }
 
@@ -138,8 +138,8 @@ impl ShadowQueue {
             clock: 0.0,
             free_at: BinaryHeap::new(),
             starts: VecDeque::new(),
-            visited: Time::MIN,
-            saved_steps: 0.0,
+            last_visit: Time::MIN,
+            step_budget: 0.0,
             settled_utilization: 0.0,
         }
     }
@@ -158,9 +158,9 @@ impl ShadowQueue {
                 .background
                 .map_or(0.0, |write| capacity / write.mean);
 
-        self.earn_steps(traffic.utilization);
+        self.refill_budget(traffic.utilization);
         let elapsed = now
-            .since(std::mem::replace(&mut self.visited, now))
+            .since(std::mem::replace(&mut self.last_visit, now))
             .as_secs_f64();
         if !step_rate.is_normal() {
             self.clear();
@@ -168,8 +168,8 @@ impl ShadowQueue {
         }
 
         // Stopping at a fixed time, not at an arrival, gives the state that a Poisson arrival sees.
-        let seconds = elapsed.min(self.saved_steps / step_rate);
-        self.saved_steps -= seconds * step_rate;
+        let seconds = elapsed.min(self.step_budget / step_rate);
+        self.step_budget -= seconds * step_rate;
         let end = self.clock + seconds;
         loop {
             let arrival = self.clock + standard_exponential(rng) / rate;
@@ -193,19 +193,21 @@ impl ShadowQueue {
         self.starts.len() as u64
     }
 
-    fn earn_steps(&mut self, utilization: f64) {
-        self.saved_steps += STEPS_PER_VISIT;
-        if (utilization - self.settled_utilization).abs() > NOTABLE_CHANGE * utilization.max(1.0) {
+    fn refill_budget(&mut self, utilization: f64) {
+        self.step_budget += STEPS_PER_VISIT;
+        if (utilization - self.settled_utilization).abs()
+            > SETTLING_THRESHOLD * utilization.max(1.0)
+        {
             self.settled_utilization = utilization;
-            let to_fill = if utilization > 1.0 {
+            let target_length = if utilization > 1.0 {
                 self.slots.map_or(0, u64::from)
             } else {
                 0
             };
-            let slots = u64::from(self.concurrency) + self.length().abs_diff(to_fill);
-            self.saved_steps += SETTLING_STEPS_PER_SLOT * slots as f64;
+            let slots = u64::from(self.concurrency) + self.length().abs_diff(target_length);
+            self.step_budget += SETTLING_STEPS_PER_SLOT * slots as f64;
         }
-        self.saved_steps = self.saved_steps.min(MAX_SAVED_STEPS);
+        self.step_budget = self.step_budget.min(MAX_STEP_BUDGET);
     }
 
     fn run_until(&mut self, time: f64, traffic: &Traffic, rng: &mut Rng) {

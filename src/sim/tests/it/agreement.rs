@@ -1,18 +1,18 @@
 //! Compares independent measurements of the same quantity: sampled thresholds, propagation of
 //! writes, and probes.
 
-use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, RESOLUTION, run, standard_error};
+use edgelag_stats::IntervalEstimate;
+use edgelag_test_support::lab::{CaseResult, RESOLUTION, run, standard_error};
 use edgelag_test_support::scenario_text::scenario;
 
 /// How far two independent estimates of a share may be apart: four standard errors, and the
 /// resolution of histograms.
-fn tolerance(first: &Estimate, second: &Estimate) -> f64 {
+fn tolerance(first: &IntervalEstimate, second: &IntervalEstimate) -> f64 {
     4.0 * standard_error(first).hypot(standard_error(second)) + RESOLUTION
 }
 
 /// Two readers, a writer elsewhere, three replicas, and delays of tens of milliseconds.
-fn store(replication: &str) -> Finding {
+fn run_store(replication: &str) -> CaseResult {
     let legs = "request.exponential.mean = '10ms', response.exponential.mean = '10ms', \
                 read_request.exponential.mean = '20ms', read_response.exponential.mean = '20ms', \
                 write_request.exponential.mean = '60ms', write_ack.exponential.mean = '5ms'";
@@ -34,7 +34,7 @@ fn store(replication: &str) -> Finding {
 /// therefore equal the share of thresholds below it, for every way of asking replicas.
 #[test]
 #[ignore = "slow"]
-fn thresholds_agree_with_probes() {
+fn time_to_visibility_matches_probes() {
     for replication in [
         "quorum = { r = 1, w = 1 }",
         "quorum = { r = 2, w = 1 }",
@@ -47,13 +47,13 @@ fn thresholds_agree_with_probes() {
         "stores = { ack = 'first', read = 'race' }",
         "stores = { ack = 'first', read = 'nearest' }",
     ] {
-        let found = store(replication);
+        let result = run_store(replication);
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
-            let drawn = found.fresh_at("threshold", "*", seconds);
-            let probed = found.fresh_at("probe", "elsewhere", seconds);
+            let sampled = result.fresh_at("threshold", "*", seconds);
+            let probed = result.fresh_at("probe", "elsewhere", seconds);
             assert!(
-                (drawn.value - probed.value).abs() <= tolerance(&drawn, &probed),
-                "{replication} at {seconds} s: threshold {drawn:?} and probe {probed:?}"
+                (sampled.value - probed.value).abs() <= tolerance(&sampled, &probed),
+                "{replication} at {seconds} s: threshold {sampled:?} and probe {probed:?}"
             );
         }
     }
@@ -62,7 +62,7 @@ fn thresholds_agree_with_probes() {
 /// A threshold follows from the delays of one write. If reads depend on the whole log, or a replica
 /// can return to an older version, only probes and the reads of clients measure visibility.
 #[test]
-fn reads_that_depend_on_other_writes_have_no_thresholds() {
+fn history_dependent_reads_have_no_time_to_visibility() {
     for replication in [
         "primary-backup = { primary = 'b', bounds.age = '20ms' }",
         "primary-backup = { primary = 'b', bounds = { versions = 1, waits = 'reader' } }",
@@ -71,7 +71,7 @@ fn reads_that_depend_on_other_writes_have_no_thresholds() {
         "consensus = { leader = 'b', reads.past = '50ms' }",
         "gossip = { every = '100ms', tombstones = '0s' }",
     ] {
-        let curves = store(replication).curves.visibility;
+        let curves = run_store(replication).curves.visibility;
         let has_curve = |source| curves.iter().any(|point| point.source == source);
         assert!(has_curve("probe"), "{replication}");
         assert!(!has_curve("threshold"), "{replication}");
@@ -80,14 +80,14 @@ fn reads_that_depend_on_other_writes_have_no_thresholds() {
 
 /// One edge and one replica, which stores a write at its commit. Returns the results of propagation
 /// and of probes.
-fn edge(rules: &str) -> Finding {
+fn run_edge_cache(cache_settings: &str) -> CaseResult {
     let text = scenario()
         .seed(32)
         .times("20s", "2000s")
         .network("legs.response.exponential.mean = '400ms'")
         .namespace("kv")
         .replicas("origin", "quorum = { r = 1, w = 1 }")
-        .with(&format!("cache.edge = {{ ttl = '2s', {rules} }}"))
+        .with(&format!("cache.edge = {{ ttl = '2s', {cache_settings} }}"))
         .visibility("delays = ['500ms', '1s', '1500ms', '2s', '3s', '4s'], writes = 1")
         .readers("edge", "3/s")
         .writers("origin", "0.2/s");
@@ -95,39 +95,39 @@ fn edge(rules: &str) -> Finding {
 }
 
 /// The share of writes that have reached a location after this time.
-fn spread_by(found: &Finding, seconds: f64) -> Estimate {
+fn fraction_propagated(result: &CaseResult, seconds: f64) -> IntervalEstimate {
     let nanos = (seconds * 1e9) as u64;
-    found.share(|tally| {
+    result.fraction(|counters| {
         let mut reached = 0;
-        let mut all = 0;
-        for location in tally.locations.iter().flatten() {
+        let mut total = 0;
+        for location in counters.locations.iter().flatten() {
             for bucket in location.stale_times.sample.ended.buckets() {
-                all += bucket.count;
+                total += bucket.count;
                 if bucket.value <= nanos {
                     reached += bucket.count;
                 }
             }
         }
-        (reached, all)
+        (reached, total)
     })
 }
 
 /// With coalesced fetches, a location that serves a write continues to serve it. The share of
 /// locations that a write has reached must therefore equal the share of fresh probes.
 #[test]
-fn the_spread_of_writes_agrees_with_probes() {
-    for rules in [
+fn propagation_matches_probes() {
+    for cache_settings in [
         "coalesce = true",
         r#"refresh_ahead = "500ms""#,
         r#"stale_while_revalidate = "1s""#,
     ] {
-        let found = edge(rules);
+        let result = run_edge_cache(cache_settings);
         for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
-            let spread = spread_by(&found, seconds);
-            let probed = found.fresh_at("probe", "elsewhere", seconds);
+            let propagated = fraction_propagated(&result, seconds);
+            let probed = result.fresh_at("probe", "elsewhere", seconds);
             assert!(
-                (spread.value - probed.value).abs() <= tolerance(&spread, &probed),
-                "{rules} at {seconds} s: spread {spread:?} and probe {probed:?}"
+                (propagated.value - probed.value).abs() <= tolerance(&propagated, &probed),
+                "{cache_settings} at {seconds} s: spread {propagated:?} and probe {probed:?}"
             );
         }
     }
@@ -137,13 +137,13 @@ fn the_spread_of_writes_agrees_with_probes() {
 /// permanently no earlier than a probe sees it.
 #[test]
 fn without_coalescing_propagation_is_no_faster_than_probes() {
-    let found = edge("coalesce = false");
+    let result = run_edge_cache("coalesce = false");
     for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
-        let spread = spread_by(&found, seconds);
-        let probed = found.fresh_at("probe", "elsewhere", seconds);
+        let propagated = fraction_propagated(&result, seconds);
+        let probed = result.fresh_at("probe", "elsewhere", seconds);
         assert!(
-            spread.value <= probed.value + tolerance(&spread, &probed),
-            "at {seconds} s: spread {spread:?} and probe {probed:?}"
+            propagated.value <= probed.value + tolerance(&propagated, &probed),
+            "at {seconds} s: spread {propagated:?} and probe {probed:?}"
         );
     }
 }

@@ -5,7 +5,7 @@ use indoc::indoc;
 use snapbox::str;
 
 use edgelag_base::{Duration, LocationIx, RngStream, Time};
-use edgelag_model::case::{Case, Stream};
+use edgelag_model::case::{Case, TrafficStream};
 use edgelag_model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
 use edgelag_scenario as scenario;
 use edgelag_test_support::lab::{first_history, load, try_load};
@@ -15,32 +15,32 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 /// Asserts that a Poisson count is within four standard deviations of its mean, which fails once in
 /// sixteen thousand cases.
 #[track_caller]
-fn assert_poisson(what: &str, count: f64, mean: f64) {
+fn assert_poisson(label: &str, count: f64, mean: f64) {
     assert!(
         (count - mean).abs() < 4.0 * mean.sqrt(),
-        "{what}: {count} of {mean}"
+        "{label}: {count} of {mean}"
     );
 }
 
 /// All arrival times before the end of the trial.
-fn instants(process: &ArrivalProcess, rng_stream: RngStream, duration: Time) -> Vec<Time> {
+fn arrival_times(process: &ArrivalProcess, rng_stream: RngStream, duration: Time) -> Vec<Time> {
     let mut arrivals = ArrivalGenerator::new(process, rng_stream, Time::ZERO, duration);
     let mut times = Vec::new();
     while arrivals.next_time() < duration {
-        let mut next = Vec::new();
-        arrivals.take_until(100, duration, &mut next);
-        times.append(&mut next);
+        let mut batch = Vec::new();
+        arrivals.take_until(100, duration, &mut batch);
+        times.append(&mut batch);
     }
     times
 }
 
-fn stream_at<'c>(case: &'c Case, name: &str) -> &'c Stream {
+fn stream_at<'c>(case: &'c Case, name: &str) -> &'c TrafficStream {
     let position = case
         .locations
         .iter()
         .position(|location| location.name == name);
     let location = LocationIx(position.expect("it is there") as u16);
-    case.populations[0]
+    case.client_groups[0]
         .streams
         .iter()
         .find(|stream| stream.location == location)
@@ -60,12 +60,12 @@ fn daily_traffic_follows_local_solar_time() {
         let case = &scenario.cases[0];
         let process = &stream_at(case, name).process;
         assert!(
-            (process.per_second(case.duration) - 3.0).abs() < 1e-9,
+            (process.mean_rate(case.duration) - 3.0).abs() < 1e-9,
             "two whole days have the mean rate"
         );
 
         let mut hours = [0.0f64; 24];
-        for at in instants(
+        for at in arrival_times(
             process,
             RngStream::for_trial(7, 0).named(name),
             case.duration,
@@ -98,17 +98,17 @@ fn arrivals_follow_hourly_weights() {
     let scenario = load(&three_cities(&clients));
     let case = &scenario.cases[0];
     let process = &stream_at(case, "FRA").process;
-    let all = instants(process, RngStream::for_trial(8, 0), case.duration);
+    let arrivals = arrival_times(process, RngStream::for_trial(8, 0), case.duration);
     let hour = |at: &Time| (at.as_nanos() as f64 / 3.6e12 + 8.5431 / 15.0).rem_euclid(24.0);
 
-    assert!(all.iter().all(|at| (9.0..11.0).contains(&hour(at))));
-    let first = all.iter().filter(|at| hour(at) < 10.0).count() as f64;
-    assert_poisson("the first hour", first, 0.75 * 2.0 * 86_400.0);
+    assert!(arrivals.iter().all(|at| (9.0..11.0).contains(&hour(at))));
+    let first_hour_count = arrivals.iter().filter(|at| hour(at) < 10.0).count() as f64;
+    assert_poisson("the first hour", first_hour_count, 0.75 * 2.0 * 86_400.0);
 
     // The first arrivals come eight and a half hours after the start at 0:34, so a duration of one
     // hour has none.
     let one_hour = Time::ZERO + Duration::from_secs(3_600);
-    assert_eq!(process.per_second(one_hour), 0.0);
+    assert_eq!(process.mean_rate(one_hour), 0.0);
 }
 
 #[derive(PartialEq)]
@@ -116,7 +116,7 @@ struct Read {
     location: String,
     key: u32,
     /// In seconds.
-    begun: f64,
+    started_at: f64,
 }
 
 /// The reads of the first trial.
@@ -128,7 +128,7 @@ fn reads(case: &Case) -> Vec<Read> {
         .map(|record| Read {
             location: case.locations[record.location].name.clone(),
             key: record.key.0,
-            begun: record.begun.as_nanos() as f64 / 1e9,
+            started_at: record.started_at.as_nanos() as f64 / 1e9,
         })
         .collect()
 }
@@ -137,18 +137,18 @@ fn reads(case: &Case) -> Vec<Read> {
 /// ramp-up and ramp-down it makes half as many in the same time. There are no such reads at other
 /// times.
 #[test]
-fn a_flash_crowd_reads_only_its_key_during_its_time() {
+fn flash_crowd_reads_hot_key_within_window() {
     let clients = indoc! {r#"
         arrivals.poisson = "2/s"
         flash.threshold = { key = 49, start = "100s", for = "400s", ramp = "100s", factor = 21 }
     "#};
     let scenario = load(&three_cities(clients).replace("48h", "600s"));
-    let mut of_key = reads(&scenario.cases[0]);
-    of_key.retain(|read| read.key == 49);
+    let mut hot_key_reads = reads(&scenario.cases[0]);
+    hot_key_reads.retain(|read| read.key == 49);
     let count = |name: &str, from: f64, to: f64| {
-        of_key
+        hot_key_reads
             .iter()
-            .filter(|read| read.location == name && (from..to).contains(&read.begun))
+            .filter(|read| read.location == name && (from..to).contains(&read.started_at))
             .count() as f64
     };
 
@@ -161,8 +161,8 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
         ] {
             // The last of fifty keys receives half a percent of the other reads, by hand 50^-0.9 /
             // Σ i^-0.9.
-            let found = count(name, from, to) - 0.0055 * 2.0 * (to - from);
-            assert_poisson(&format!("{name} from {from} s"), found, expected);
+            let crowd_reads = count(name, from, to) - 0.0055 * 2.0 * (to - from);
+            assert_poisson(&format!("{name} from {from} s"), crowd_reads, expected);
         }
         assert!(count(name, 0.0, 100.0) + count(name, 500.0, 600.0) < 20.0);
     }
@@ -170,8 +170,8 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
 
 /// Reads outside a flash crowd keep their keys and times.
 #[test]
-fn a_flash_crowd_does_not_change_other_reads() {
-    let [plain, crowded] = [
+fn flash_crowd_preserves_baseline_reads() {
+    let [baseline, with_crowd] = [
         "",
         r#"flash.x = { key = 3, start = "100s", for = "50s", extra = "20/s" }"#,
     ]
@@ -180,29 +180,32 @@ fn a_flash_crowd_does_not_change_other_reads() {
         reads(&load(&text.replace("48h", "300s")).cases[0])
     });
 
-    assert!(crowded.len() > plain.len() + 2_000);
-    assert!(plain.iter().all(|read| crowded.contains(read)));
+    assert!(with_crowd.len() > baseline.len() + 2_000);
+    assert!(baseline.iter().all(|read| with_crowd.contains(read)));
 }
 
 /// Weights divide the rate: 3 to 1 to 0 of eight reads per second.
 #[test]
-fn weights_divide_the_rate() {
+fn location_weights_split_rate() {
     let text = three_cities(r#"arrivals.poisson = "8/s""#).replace("48h", "2000s");
     let scenario = load(&with_clients_at(&text, "{ FRA = 3, SIN = 1, SJC = 0 }"));
     let case = &scenario.cases[0];
     let rates = ["FRA", "SIN", "SJC"].map(|name| stream_at(case, name).per_second);
     assert_eq!(rates, [6.0, 2.0, 0.0]);
 
-    let all = reads(case);
-    let in_frankfurt = all.iter().filter(|read| read.location == "FRA").count();
+    let all_reads = reads(case);
+    let in_frankfurt = all_reads
+        .iter()
+        .filter(|read| read.location == "FRA")
+        .count();
     assert_poisson("FRA", in_frankfurt as f64, 12_000.0);
-    assert!(all.iter().all(|read| read.location != "SJC"));
+    assert!(all_reads.iter().all(|read| read.location != "SJC"));
 }
 
 /// Two bursts of ten seconds in each 100 s contain all operations, at the configured rate.
 #[test]
-fn operations_lie_within_bursts() {
-    let starts = (0..10).flat_map(|round| [100 * round + 5, 100 * round + 40]);
+fn operations_fall_within_bursts() {
+    let starts = (0..10).flat_map(|cycle| [100 * cycle + 5, 100 * cycle + 40]);
     let at: Vec<String> = starts.map(|start| format!("{start}s")).collect();
     let clients = format!("arrivals.bursts = {{ at = {at:?}, for = '10s', rate = '30/s' }}");
     let scenario = load(&three_cities(&clients).replace("48h", "945s"));
@@ -217,34 +220,36 @@ fn operations_lie_within_bursts() {
     in_frankfurt.retain(|read| read.location == "FRA");
     assert_poisson("FRA", in_frankfurt.len() as f64, expected);
     for read in in_frankfurt {
-        let second = read.begun % 100.0;
+        let second = read.started_at % 100.0;
         let is_in_burst = (5.0..15.0).contains(&second) || (40.0..50.0).contains(&second);
-        assert!(is_in_burst, "{} s", read.begun);
+        assert!(is_in_burst, "{} s", read.started_at);
     }
 }
 
 /// The operation mixes of YCSB's core workloads (Cooper et al., SoCC 2010, table 2). Its updates do
 /// not read first, so they are writes.
 #[test]
-fn ycsb_mixes_have_the_published_shares() {
+fn ycsb_mixes_match_paper() {
     let kinds = [OpKind::Read, OpKind::Write, OpKind::Update, OpKind::Delete];
-    for (letter, shares) in [
+    for (workload, fractions) in [
         ("A", [0.5, 0.5, 0.0, 0.0]),
         ("B", [0.95, 0.05, 0.0, 0.0]),
         ("C", [1.0, 0.0, 0.0, 0.0]),
         ("D", [0.95, 0.05, 0.0, 0.0]),
         ("F", [0.5, 0.0, 0.5, 0.0]),
     ] {
-        let mut text = three_cities(&format!("arrivals.poisson = '1/s'\nmix.ycsb = '{letter}'"));
-        if letter == "D" {
+        let mut text = three_cities(&format!(
+            "arrivals.poisson = '1/s'\nmix.ycsb = '{workload}'"
+        ));
+        if workload == "D" {
             let latest = "popularity.latest = { zipf = 0.99, every = '10s' }";
             text = text.replace("popularity.zipf = 0.9", latest);
         }
         let scenario = load(&text);
-        let found = kinds.map(|kind| scenario.cases[0].populations[0].mix.share(kind));
+        let actual = kinds.map(|kind| scenario.cases[0].client_groups[0].mix.fraction(kind));
 
-        for (found, share) in found.iter().zip(shares) {
-            assert!((found - share).abs() < 1e-12, "{letter}");
+        for (actual, expected) in actual.iter().zip(fractions) {
+            assert!((actual - expected).abs() < 1e-12, "{workload}");
         }
     }
 }
@@ -262,11 +267,11 @@ fn errors(clients: &str) -> String {
 #[test]
 fn invalid_arrivals_are_reported() {
     let mut messages = Transcript::default();
-    let poisson = |more: &str| format!("arrivals.poisson = \"1/s\"\n{more}");
-    let regular = |more: &str| format!("arrivals.every = \"1s\"\n{more}");
-    let flash = |more: &str| {
+    let poisson = |extra: &str| format!("arrivals.poisson = \"1/s\"\n{extra}");
+    let regular = |extra: &str| format!("arrivals.every = \"1s\"\n{extra}");
+    let flash = |extra: &str| {
         poisson(&format!(
-            r#"flash.x = {{ start = "1s", for = "9s", {more} }}"#
+            r#"flash.x = {{ start = "1s", for = "9s", {extra} }}"#
         ))
     };
 
@@ -292,7 +297,7 @@ fn invalid_arrivals_are_reported() {
 }
 
 #[test]
-fn daily_traffic_needs_a_longitude() {
+fn daily_traffic_requires_longitude() {
     let text = three_cities("arrivals.poisson = \"1/s\"\nday.sine = { peak = \"20h\", night = 0 }")
         .replace(r#"at = "edges""#, r#"at = "moon""#)
         .replace("[namespace.kv]", "[locations.own.moon]\n[namespace.kv]");
@@ -319,8 +324,8 @@ fn expected_operations(text: &str) -> f64 {
 
 /// The expected number of operations follows the mean rate over the duration.
 #[test]
-fn expected_operations_follow_the_mean_rate() {
-    let plain = expected_operations(&three_cities(r#"arrivals.poisson = "11.2/s""#));
+fn expected_operations_follow_mean_rate() {
+    let baseline = expected_operations(&three_cities(r#"arrivals.poisson = "11.2/s""#));
     let daily = indoc! {r#"
         arrivals.poisson = "11.2/s"
         day.sine = { peak = "20h", night = 0.1 }"#};
@@ -328,12 +333,12 @@ fn expected_operations_follow_the_mean_rate() {
 
     for clients in [daily, bursts] {
         let operations = expected_operations(&three_cities(clients));
-        assert!((operations / plain - 1.0).abs() < 1e-9, "{clients}");
+        assert!((operations / baseline - 1.0).abs() < 1e-9, "{clients}");
     }
 
     let weighted = three_cities(r#"arrivals.poisson = "33.6/s""#);
     let weighted = with_clients_at(&weighted, "{ FRA = 2, SIN = 1, SJC = 7 }");
-    let own = indoc! {r#"
+    let separate_groups = indoc! {r#"
         arrivals.poisson = "6.72/s"
         [client.b]
         at = "SIN"
@@ -345,9 +350,11 @@ fn expected_operations_follow_the_mean_rate() {
         arrivals.poisson = "23.52/s""#};
 
     let weighted = expected_operations(&weighted);
-    let own = expected_operations(&three_cities(own).replace(r#"at = "edges""#, r#"at = "FRA""#));
+    let separate_groups = expected_operations(
+        &three_cities(separate_groups).replace(r#"at = "edges""#, r#"at = "FRA""#),
+    );
     assert!(
-        (weighted / own - 1.0).abs() < 1e-9,
-        "{weighted} with weights, {own} with a rate each"
+        (weighted / separate_groups - 1.0).abs() < 1e-9,
+        "{weighted} with weights, {separate_groups} with a rate each"
     );
 }

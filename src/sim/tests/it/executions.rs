@@ -11,11 +11,11 @@ use edgelag_test_support::executions::assert_executions_agree;
 use edgelag_test_support::generator::Scenarios;
 use edgelag_test_support::lab::{load, load_with_file, without_events};
 
-fn agree(text: &str) {
+fn check_executions(text: &str) {
     assert_executions_agree(&load(text).cases[0]);
 }
 
-fn with_probes(policy: &str) -> String {
+fn probe_scenario(policy: &str) -> String {
     formatdoc! {r#"
         trials = 1
         duration = "10s"
@@ -45,14 +45,14 @@ fn executions_agree_on_probes() {
         r#"consensus = { leader = "FRA" }"#,
         r#"consensus = { leader = "FRA", reads = "local" }"#,
     ] {
-        agree(&with_probes(policy));
+        check_executions(&probe_scenario(policy));
     }
 }
 
 /// With such short tombstones, old values return. Users who have seen the delete would wait for it
 /// forever.
 #[test]
-fn tokens_of_forgotten_deletes_time_out() {
+fn session_token_for_expired_tombstone_times_out() {
     let text = indoc! {r#"
         trials = 1
         duration = "20s"
@@ -69,14 +69,16 @@ fn tokens_of_forgotten_deletes_time_out() {
         sessions.users = 1
     "#};
 
-    let trial = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true)
-        .expect("it exceeds no limit");
+    let trial = run_trial(&load(text).cases[0], 0, Execution::Partitioned, 1, &|_| {
+        true
+    })
+    .expect("it exceeds no limit");
     assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
 }
 
 /// By hand: the first read stores the key for 60 s instead of 2 s, so both others are hits.
 #[test]
-fn reads_of_a_trace_set_their_ttl() {
+fn trace_ttl_overrides_tier_ttl() {
     let text = indoc! {r#"
         trials = 1
         duration = "20s"
@@ -93,7 +95,7 @@ fn reads_of_a_trace_set_their_ttl() {
         "},
     );
 
-    for execution in [Execution::Direct, Execution::General] {
+    for execution in [Execution::Partitioned, Execution::Sequential] {
         let trial =
             run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it exceeds no limit");
         assert_eq!(trial.namespaces[0].all.first.hits, 2, "{execution:?}");
@@ -102,7 +104,7 @@ fn reads_of_a_trace_set_their_ttl() {
 
 /// The read takes no time, so it has ended when the next row begins.
 #[test]
-fn a_read_does_not_miss_the_write_in_the_next_row() {
+fn instant_read_precedes_write_in_next_row() {
     for policy in ["single = {}", "quorum = { r = 1, w = 1 }"] {
         let text = formatdoc! {r#"
             trials = 1
@@ -113,20 +115,20 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
         "#};
 
         let scenario = load_with_file(&text, "time,key,op\n0.1,k,read\n0.1,k,delete\n");
-        for execution in [Execution::Direct, Execution::General] {
+        for execution in [Execution::Partitioned, Execution::Sequential] {
             let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
                 .expect("it exceeds no limit");
-            let tally = &trial.namespaces[0];
-            assert_eq!(tally.all.op(OpKind::Read).checked.stale, 0, "{text}");
-            assert_eq!(tally.not_found, 0, "{text}");
+            let counters = &trial.namespaces[0];
+            assert_eq!(counters.all.op(OpKind::Read).checked.stale, 0, "{text}");
+            assert_eq!(counters.not_found, 0, "{text}");
         }
     }
 }
 
 /// The expected numbers of groups follow from "Threads" in `docs/src/model/execution.md`.
 #[test]
-fn only_independent_keys_are_divided() {
-    let groups = |quorum: &str, more: &str| {
+fn only_independent_keys_are_partitioned() {
+    let groups = |quorum: &str, extra: &str| {
         let text = formatdoc! {r#"
             duration = "10s"
             namespace.kv.keys.count = 2_000_000
@@ -136,13 +138,13 @@ fn only_independent_keys_are_divided() {
             client.users.namespace = "kv"
             client.users.reads = "10/s"
             client.users.updates = "1/s"
-            {more}
+            {extra}
         "#};
         load(&text).cases[0].key_groups(4)
     };
     assert_eq!(groups("", ""), 4);
 
-    for (quorum, more) in [
+    for (quorum, extra) in [
         (", reads_to = 'nearest', hedge.quantile = 0.9", ""),
         ("", "namespace.kv.quota.writes = '1000/s'"),
         ("", "client.users.sessions.users = 2"),
@@ -151,14 +153,14 @@ fn only_independent_keys_are_divided() {
             "site.all = { at = 'FRA', concurrency = 1, service.read = '1ms' }",
         ),
     ] {
-        assert_eq!(groups(quorum, more), 1, "{quorum}{more}");
+        assert_eq!(groups(quorum, extra), 1, "{quorum}{extra}");
     }
 }
 
 /// Delays vary so much that writes would overtake those of other keys, if the log did not keep
 /// their order.
 #[test]
-fn threads_keep_the_order_of_a_log() {
+fn threads_preserve_log_order() {
     let text = indoc! {r#"
         trials = 1
         duration = "2s"
@@ -174,12 +176,12 @@ fn threads_keep_the_order_of_a_log() {
         arrivals.poisson = "200/s"
         mix = { read = 0.5, update = 0.5 }
     "#};
-    agree(text);
+    check_executions(text);
 }
 
 /// Followed writes must notice that a replica takes an old value back.
 #[test]
-fn followed_deletes_are_forgotten() {
+fn tracked_deletes_detect_resurrection() {
     let text = indoc! {r#"
         trials = 20
         duration = "500ms"
@@ -196,12 +198,12 @@ fn followed_deletes_are_forgotten() {
         arrivals.every = "4ms"
         mix = { read = 0.7, write = 0.2, delete = 0.1 }
     "#};
-    agree(text);
+    check_executions(text);
 }
 
 /// The namespace with the lag has no third replica.
 #[test]
-fn outages_concern_only_the_replicas_of_their_namespace() {
+fn outage_is_scoped_to_namespace() {
     let text = indoc! {r#"
         trials = 1
         duration = "1s"
@@ -220,13 +222,13 @@ fn outages_concern_only_the_replicas_of_their_namespace() {
         start = "500ms"
         for = "100ms"
     "#};
-    agree(text);
+    check_executions(text);
 }
 
 /// About ten reads of a location are in progress when it goes down. All fail at once, and the
 /// budget allows ten retries, so their order decides which reads are retried.
 #[test]
-fn executions_agree_on_who_may_retry() {
+fn executions_agree_on_retry_order() {
     let text = indoc! {r#"
         trials = 10
         seed = 1
@@ -254,7 +256,7 @@ fn executions_agree_on_who_may_retry() {
 /// Groups of locations with few reads are simulated key by key, others in order of time.
 #[test]
 #[ignore = "slow"]
-fn groups_have_the_same_results_by_key_and_in_order_of_time() {
+fn key_order_matches_time_order() {
     let mut compared = 0;
     Scenarios::simultaneous_events().check(240, |sample| {
         // Staleness bounds and some reads of a log need the order of time.

@@ -10,7 +10,7 @@ use edgelag_test_support::lab::{first_history, load_with_file, try_load};
 use edgelag_test_support::snapshot::assert_text;
 
 /// The replica is 50 ms from the caches, each way.
-const WORLD: &str = r#"
+const SCENARIO: &str = r#"
 seed = 5
 trials = 1
 duration = "100s"
@@ -21,7 +21,7 @@ client.users = { at = ["FRA", "SIN", "GRU"], namespace = "kv", expires = "30s", 
 
 /// What a read returns. Nothing for a write.
 #[derive(Clone, Copy, PartialEq, Debug)]
-enum Returned {
+enum OpResult {
     Nothing,
     Value,
     NotFound,
@@ -29,16 +29,16 @@ enum Returned {
     StaleNotFound,
 }
 
-impl Returned {
-    fn by(record: &Record) -> Returned {
-        if record.writes() {
-            return Returned::Nothing;
+impl OpResult {
+    fn from_record(record: &Record) -> OpResult {
+        if record.is_write() {
+            return OpResult::Nothing;
         }
         match (record.staleness(), record.version().is_absent()) {
-            (None, true) => Returned::NotFound,
-            (None, false) => Returned::Value,
-            (Some(_), true) => Returned::StaleNotFound,
-            (Some(_), false) => Returned::StaleValue,
+            (None, true) => OpResult::NotFound,
+            (None, false) => OpResult::Value,
+            (Some(_), true) => OpResult::StaleNotFound,
+            (Some(_), false) => OpResult::StaleValue,
         }
     }
 }
@@ -46,8 +46,8 @@ impl Returned {
 /// By hand: the replica accepts the write of 20 s at 20.05 s, so its value expires at 25.05 s. A
 /// miss takes 100 ms and reads the replica after 50 ms; a hit takes no time.
 #[test]
-fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
-    use Returned::{NotFound, Nothing, Value};
+fn values_expire_by_row_ttl_or_client_default() {
+    use OpResult::{NotFound, Nothing, Value};
 
     // Each row, and its result.
     let rows = [
@@ -75,10 +75,10 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
         trace += &format!("{row}\n");
     }
 
-    let history = first_history(&load_with_file(WORLD, &trace).cases[0]);
+    let history = first_history(&load_with_file(SCENARIO, &trace).cases[0]);
     assert_eq!(history.records.len(), rows.len());
     for (record, (row, expected)) in history.records.iter().zip(rows) {
-        assert_eq!(Returned::by(record), expected, "{row}");
+        assert_eq!(OpResult::from_record(record), expected, "{row}");
     }
 }
 
@@ -87,22 +87,22 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
 /// their clients some milliseconds later.
 #[test]
 #[ignore = "slow"]
-fn no_policy_returns_an_expired_value() {
+fn no_policy_returns_expired_values() {
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES, "read = 0.6, update = 0.3, delete = 0.1"])
         .allow(&[Feature::Outages])
         .sometimes(Feature::Caches, 67)
         .with(set("client.users.expires", "700ms"));
 
-    let mut found = 0;
-    let mut expired = 0;
+    let mut live_reads = 0;
+    let mut expired_reads = 0;
     scenarios.check(150, |sample| {
         let history = first_history(sample.case());
         let (writes, reads): (Vec<&Record>, Vec<&Record>) = history
             .records
             .iter()
             .filter(|record| record.failure().is_none())
-            .partition(|record| record.writes());
+            .partition(|record| record.is_write());
 
         for read in reads.iter().filter(|read| read.version().number() > 0) {
             let source = writes.iter().find(|write| {
@@ -115,36 +115,36 @@ fn no_policy_returns_an_expired_value() {
             };
 
             if read.version().is_absent() {
-                let age = read.ended().since(write.begun);
+                let age = read.ended_at().since(write.started_at);
                 assert!(age.as_nanos() >= 700_000_000, "it has expired after {age}");
-                expired += 1;
+                expired_reads += 1;
             } else {
-                let age = read.ended().since(write.ended());
+                let age = read.ended_at().since(write.ended_at());
                 assert!(age.as_nanos() < 900_000_000, "it is found after {age}");
-                found += 1;
+                live_reads += 1;
             }
         }
     });
 
     assert!(
-        found > 500 && expired > 500,
-        "{found} were found, {expired} had expired"
+        live_reads > 500 && expired_reads > 500,
+        "{live_reads} were found, {expired_reads} had expired"
     );
 }
 
 /// The error for these further fields of the clients and of the namespace.
-fn error_with(clients: &str, more: &str) -> String {
+fn error_with(client_fields: &str, namespace_fields: &str) -> String {
     let text = formatdoc! {"
         duration = '10s'
         namespace.kv = {{ keys.count = 1, replicas = ['FRA'], \
-        replication.multi-primary = {{}}{more} }}
-        client.users = {{ at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', {clients} }}
+        replication.multi-primary = {{}}{namespace_fields} }}
+        client.users = {{ at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', {client_fields} }}
     "};
     try_load(&text, "").expect_err("it is invalid")
 }
 
 #[test]
-fn times_to_live_without_effect_are_refused() {
+fn rejects_invalid_expires() {
     let no_writes = error_with("mix = { read = 0.9, delete = 0.1 }, expires = '60s'", "");
     assert_text(
         no_writes,

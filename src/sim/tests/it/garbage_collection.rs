@@ -2,7 +2,7 @@
 
 use edgelag_base::GarbageCollection;
 use edgelag_model::case::Case;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 use edgelag_sim::inspect::{freed_commits, run_with_garbage_collection};
 use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::generator::{Feature, Scenarios};
@@ -27,18 +27,19 @@ arrivals.poisson = "300/s"
 mix = { read = 1, write = 1, update = 4 }
 "#;
 
-fn bytes_of(mut observations: Observations) -> Vec<u8> {
-    observations.events = 0;
-    observations.to_bytes()
+fn comparable_bytes(mut trial: TrialResult) -> Vec<u8> {
+    trial.events = 0;
+    trial.to_bytes()
 }
 
-fn usual_trial(case: &Case) -> Observations {
-    run_trial(case, 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit")
+fn run_with_default_gc(case: &Case) -> TrialResult {
+    run_trial(case, 0, Execution::Partitioned, 1, &|_| true).expect("it exceeds no limit")
 }
 
-fn without_garbage_collection(case: &Case) -> Vec<u8> {
-    let kept = run_with_garbage_collection(case, 0, Execution::General, GarbageCollection::Never);
-    bytes_of(kept.expect("it exceeds no limit"))
+fn bytes_without_gc(case: &Case) -> Vec<u8> {
+    let trial =
+        run_with_garbage_collection(case, 0, Execution::Sequential, GarbageCollection::Never);
+    comparable_bytes(trial.expect("it exceeds no limit"))
 }
 
 /// A version stays for its TTL and a margin of 10 s, and at most twice as long: 11,000 of the
@@ -56,7 +57,7 @@ fn old_commits_are_freed() {
         let freed = freed_commits(case, GarbageCollection::WhenLarge).expect("it exceeds no limit");
         assert!(freed > Some(137_000), "{freed:?} with {setting}");
 
-        assert!(bytes_of(usual_trial(case)) == without_garbage_collection(case));
+        assert!(comparable_bytes(run_with_default_gc(case)) == bytes_without_gc(case));
     }
 }
 
@@ -64,7 +65,7 @@ fn old_commits_are_freed() {
 /// fault: at most 16,000 of the commits, which are 2,500 fewer.
 #[test]
 #[ignore = "slow"]
-fn old_commits_are_freed_after_a_fault() {
+fn old_commits_are_freed_after_fault() {
     let settings = [
         "namespace.kv.timeout=1s",
         "namespace.kv.replication.primary-backup.promote_after=2s",
@@ -76,33 +77,29 @@ fn old_commits_are_freed_after_a_fault() {
     let freed = freed_commits(case, GarbageCollection::WhenLarge).expect("it exceeds no limit");
     assert!(freed > Some(129_000), "{freed:?}");
 
-    let usual = usual_trial(case);
-    assert!(usual.namespaces[0].lost_writes > 0);
-    assert!(bytes_of(usual) == without_garbage_collection(case));
+    let trial = run_with_default_gc(case);
+    assert!(trial.namespaces[0].lost_writes > 0);
+    assert!(comparable_bytes(trial) == bytes_without_gc(case));
 }
 
 /// Responses take up to 30 s, so they are older than everything that is kept.
 #[test]
 #[ignore = "slow"]
-fn a_trial_that_has_freed_too_early_is_repeated() {
+fn premature_gc_reruns_trial() {
     let slow_clients = "access.uniform = { min = '0s', max = '30s' }";
     let text = MANY_WRITES.replace("300s", "150s") + slow_clients;
     let scenario = load(&text);
     let case = &scenario.cases[0];
     assert_eq!(freed_commits(case, GarbageCollection::WhenLarge), Ok(None));
 
-    assert!(bytes_of(usual_trial(case)) == without_garbage_collection(case));
+    assert!(comparable_bytes(run_with_default_gc(case)) == bytes_without_gc(case));
 }
 
 /// The reference is a trial that frees nothing. Without a margin for messages, some trials free too
 /// early and others do not; the property needs both.
-fn assert_garbage_collection_changes_nothing(
-    scenarios: &Scenarios,
-    cases: usize,
-    least_of_each: usize,
-) {
-    let mut in_time = 0;
-    let mut too_early = 0;
+fn assert_gc_preserves_results(scenarios: &Scenarios, cases: usize, min_per_path: usize) {
+    let mut safe_trials = 0;
+    let mut premature_trials = 0;
     scenarios.check(cases, |sample| {
         // Some of these send hints again every few nanoseconds, until a timeout of seconds.
         let case = sample.case();
@@ -110,45 +107,45 @@ fn assert_garbage_collection_changes_nothing(
             return;
         }
 
-        let expected = without_garbage_collection(case);
-        for execution in [Execution::General, Execution::Direct] {
-            let freed = run_with_garbage_collection(case, 0, execution, GarbageCollection::Always);
-            let freed = bytes_of(freed.expect("it has the same queues"));
-            assert!(freed == expected, "{execution:?} differs");
+        let expected = bytes_without_gc(case);
+        for execution in [Execution::Sequential, Execution::Partitioned] {
+            let trial = run_with_garbage_collection(case, 0, execution, GarbageCollection::Always);
+            let actual = comparable_bytes(trial.expect("it has the same queues"));
+            assert!(actual == expected, "{execution:?} differs");
         }
 
         match freed_commits(case, GarbageCollection::Always).expect("it has the same queues") {
-            Some(freed) => in_time += usize::from(freed > 0),
-            None => too_early += 1,
+            Some(freed) => safe_trials += usize::from(freed > 0),
+            None => premature_trials += 1,
         }
     });
 
-    println!("{in_time} free in time, {too_early} too early");
-    assert!(in_time >= least_of_each && too_early >= least_of_each);
+    println!("{safe_trials} free in time, {premature_trials} too early");
+    assert!(safe_trials >= min_per_path && premature_trials >= min_per_path);
 }
 
 #[test]
 #[ignore = "slow"]
-fn garbage_collection_changes_no_measurement() {
-    assert_garbage_collection_changes_nothing(&Scenarios::all_settings(), 400, 5);
+fn gc_preserves_results() {
+    assert_gc_preserves_results(&Scenarios::all_settings(), 400, 5);
 }
 
 /// Traces keep all commits, so these scenarios have none.
 #[test]
 #[ignore = "slow"]
-fn garbage_collection_changes_nothing_during_faults() {
+fn gc_preserves_results_during_faults() {
     let scenarios = Scenarios::all_settings()
         .never(Feature::Traces)
         .always(Feature::Faults)
         .sometimes(Feature::Updates, 60)
         .sometimes(Feature::Clocks, 30);
-    assert_garbage_collection_changes_nothing(&scenarios, 400, 10);
+    assert_gc_preserves_results(&scenarios, 400, 10);
 }
 
 /// Without faults and traces, more scenarios have time to free something.
 #[test]
 #[ignore = "slow"]
-fn garbage_collection_changes_no_verdict_and_no_conflict() {
+fn gc_preserves_read_checks_and_conflicts() {
     let scenarios = Scenarios::all_settings()
         .never(Feature::Faults)
         .never(Feature::Outages)
@@ -156,5 +153,5 @@ fn garbage_collection_changes_no_verdict_and_no_conflict() {
         .sometimes(Feature::Updates, 60)
         .sometimes(Feature::Clocks, 30)
         .sometimes(Feature::ChangeStreams, 60);
-    assert_garbage_collection_changes_nothing(&scenarios, 400, 20);
+    assert_gc_preserves_results(&scenarios, 400, 20);
 }

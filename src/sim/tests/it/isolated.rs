@@ -6,11 +6,11 @@ use std::sync::Mutex;
 use indoc::formatdoc;
 
 use edgelag_sim::{Execution, run_trial};
-use edgelag_test_support::lab::{Finding, TRIALS, agrees, load, run, standard_error};
+use edgelag_test_support::lab::{CaseResult, TRIALS, agrees, load, run, standard_error};
 
 /// Writers at three locations, two of them with replicas. All messages arrive long before the next
 /// write.
-fn store(replication: &str, isolated_writes: u64) -> String {
+fn scenario_toml(replication: &str, isolated_writes: u64) -> String {
     format!(
         r#"
         seed = 33
@@ -67,36 +67,36 @@ const POLICIES: [&str; 13] = [
 ];
 
 /// The number of sampled reads.
-fn drawn(found: &Finding) -> u64 {
-    found
-        .each(|tally| tally.thresholds.at_once + tally.thresholds.later.count())
+fn sample_count(result: &CaseResult) -> u64 {
+    result
+        .per_trial(|counters| counters.thresholds.at_once + counters.thresholds.later.count())
         .sum()
 }
 
 /// The simulated traffic provides the expected values.
 #[test]
 #[ignore = "slow"]
-fn isolated_writes_show_what_writes_of_the_traffic_show() {
+fn isolated_writes_match_tracked_writes() {
     for replication in POLICIES {
-        let followed = run(&store(replication, 0));
-        let isolated = run(&store(replication, 25_000));
-        assert!(drawn(&followed) > 100_000);
-        assert_eq!(drawn(&isolated), 25_000 * u64::from(TRIALS));
+        let tracked = run(&scenario_toml(replication, 0));
+        let isolated = run(&scenario_toml(replication, 25_000));
+        assert!(sample_count(&tracked) > 100_000);
+        assert_eq!(sample_count(&isolated), 25_000 * u64::from(TRIALS));
 
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
-            let expected = followed.fresh_at("threshold", "*", seconds);
-            let found = isolated.fresh_at("threshold", "*", seconds);
-            let apart = (expected.value - found.value).abs();
-            let error = standard_error(&expected).hypot(standard_error(&found));
+            let expected = tracked.fresh_at("threshold", "*", seconds);
+            let actual = isolated.fresh_at("threshold", "*", seconds);
+            let difference = (expected.value - actual.value).abs();
+            let error = standard_error(&expected).hypot(standard_error(&actual));
 
             let comparison = format!(
                 "{replication} at {seconds} s: {} for {}, z = {:.2}",
-                found.value,
+                actual.value,
                 expected.value,
-                apart / error
+                difference / error
             );
             println!("{comparison}");
-            assert!(apart <= 4.0 * error, "{comparison}");
+            assert!(difference <= 4.0 * error, "{comparison}");
         }
     }
 }
@@ -104,39 +104,45 @@ fn isolated_writes_show_what_writes_of_the_traffic_show() {
 /// Sampling takes most of the time of such a trial.
 #[test]
 fn sampling_reports_progress() {
-    let scenario = load(&store(POLICIES[0], 1_000_000));
-    let parts = Mutex::new(Vec::new());
-    let on_progress = |part| {
-        parts.lock().expect("nobody panics").push(part);
+    let scenario = load(&scenario_toml(POLICIES[0], 1_000_000));
+    let increments = Mutex::new(Vec::new());
+    let on_progress = |increment| {
+        increments.lock().expect("nobody panics").push(increment);
         true
     };
-    assert!(run_trial(&scenario.cases[0], 0, Execution::General, 1, &on_progress).is_ok());
-
-    let parts = parts.into_inner().expect("nobody panics");
     assert!(
-        parts.len() > 50 && parts.iter().all(|&part| part >= 0.0),
-        "{parts:?}"
+        run_trial(
+            &scenario.cases[0],
+            0,
+            Execution::Sequential,
+            1,
+            &on_progress
+        )
+        .is_ok()
     );
-    assert!((parts.iter().sum::<f64>() - 1.0).abs() < 0.02, "{parts:?}");
+
+    let increments = increments.into_inner().expect("nobody panics");
+    assert!(
+        increments.len() > 50 && increments.iter().all(|&increment| increment >= 0.0),
+        "{increments:?}"
+    );
+    assert!(
+        (increments.iter().sum::<f64>() - 1.0).abs() < 0.02,
+        "{increments:?}"
+    );
 }
 
 #[test]
 fn sampling_can_be_interrupted() {
-    let scenario = load(&store(POLICIES[0], 900_000_000));
-    let done = Mutex::new(0.0);
-    let stop_after_a_thousandth = |part: f64| {
-        let mut done = done.lock().expect("nobody panics");
-        *done += part;
-        *done < 0.001
+    let scenario = load(&scenario_toml(POLICIES[0], 900_000_000));
+    let progress = Mutex::new(0.0);
+    let stop_early = |increment: f64| {
+        let mut progress = progress.lock().expect("nobody panics");
+        *progress += increment;
+        *progress < 0.001
     };
 
-    let trial = run_trial(
-        &scenario.cases[0],
-        0,
-        Execution::General,
-        1,
-        &stop_after_a_thousandth,
-    );
+    let trial = run_trial(&scenario.cases[0], 0, Execution::Sequential, 1, &stop_early);
     assert!(trial.is_err());
 }
 
@@ -144,8 +150,8 @@ fn sampling_can_be_interrupted() {
 /// replica receives it 70.03 ms later and answers immediately. Reads are fresh from exactly then
 /// on, although buckets of a histogram are up to 0.1% wide.
 #[test]
-fn counts_are_exact_at_the_configured_delays() {
-    let found = run(r#"
+fn counts_are_exact_at_configured_delays() {
+    let result = run(r#"
         trials = 2
         duration = "10s"
         locations.own = { here = {}, slow = {}, late = {} }
@@ -172,11 +178,11 @@ fn counts_are_exact_at_the_configured_delays() {
         "#);
 
     let fresh = [0.069, 0.07, 0.070_02, 0.070_03, 0.071]
-        .map(|at| found.fresh_at("threshold", "*", at).value);
+        .map(|at| result.fresh_at("threshold", "*", at).value);
     assert_eq!(fresh, [0.0, 0.0, 0.0, 1.0, 1.0]);
 
     // No event in 2,000 independent pairs: 1 − 0.05^(1/2000).
-    let (low, high) = found
+    let (low, high) = result
         .fresh_at("threshold", "*", 0.07)
         .interval
         .expect("there are two trials");
@@ -185,7 +191,7 @@ fn counts_are_exact_at_the_configured_delays() {
         "{high}"
     );
 
-    let curve = found
+    let curve = result
         .curves
         .visibility
         .iter()
@@ -203,9 +209,9 @@ fn counts_are_exact_at_the_configured_delays() {
 /// 1/2, and reaches it after the shorter half Y. It is stale if E > X + Y, where X and Y have mean
 /// 1/2: 1/2 · (2/3)² = 2/9.
 #[test]
-fn isolated_writes_take_measured_round_trips() {
+fn isolated_writes_use_measured_rtts() {
     let round_trip = "{ exponential.mean = '80ms' }";
-    let found = run(&formatdoc! {"
+    let result = run(&formatdoc! {"
         seed = 3
         trials = {TRIALS}
         duration = '1s'
@@ -223,6 +229,6 @@ fn isolated_writes_take_measured_round_trips() {
         mix = {{ read = 1, write = 1 }}
     "});
 
-    let fresh = found.fresh_at("threshold", "*", 0.0);
+    let fresh = result.fresh_at("threshold", "*", 0.0);
     agrees("fresh at the commit", fresh, 7.0 / 9.0);
 }

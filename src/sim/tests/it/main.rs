@@ -8,7 +8,6 @@
 
 mod agreement;
 mod arrivals;
-mod by_hand;
 mod cache;
 mod closed_forms;
 mod executions;
@@ -17,6 +16,7 @@ mod faults;
 mod flows;
 mod garbage_collection;
 mod guarantees;
+mod hand_computed;
 mod isolated;
 mod merging;
 mod pbs;
@@ -27,7 +27,7 @@ mod refsim;
 mod sampling;
 mod schedules;
 mod stores;
+mod termination;
 mod trace_ttl;
 mod tracing;
-mod unending;
 mod user_metrics;

@@ -15,7 +15,7 @@ const RULES: [(&str, &str); 3] = [
 ];
 
 /// Scenarios whose replicas merge writes by any rule.
-fn merging() -> Scenarios {
+fn merge_scenarios() -> Scenarios {
     let rules = RULES.map(|(rule, mix)| {
         fields(&format!(
             "namespace.kv.conflicts = '{rule}', client.users.mix = {{ {mix} }}"
@@ -34,23 +34,23 @@ fn merging() -> Scenarios {
 /// read misses a committed write or anything that its user has seen.
 #[test]
 #[ignore = "slow"]
-fn a_strict_quorum_that_merges_is_never_stale() {
-    let scenarios = merging()
+fn merging_strict_quorum_is_never_stale() {
+    let scenarios = merge_scenarios()
         .policies(&[policy::strict_quorum])
         .sometimes(Feature::ReadRepair, 80);
 
     let mut checked = 0;
     scenarios.check(90, |sample| {
         for trial in sample.trials() {
-            let tally = &trial.namespaces[0];
+            let counters = &trial.namespaces[0];
             for kind in [OpKind::Read, OpKind::Update] {
-                assert_eq!(tally.all.op(kind).checked.stale, 0);
+                assert_eq!(counters.all.op(kind).checked.stale, 0);
             }
-            let (kept, all) = tally.updates_kept.as_fraction();
-            assert_eq!(kept, all);
+            let (kept, total) = counters.updates_kept.as_fraction();
+            assert_eq!(kept, total);
 
             // A completed write has committed, and so has the result of a read that is not ahead.
-            let sessions = tally.all.sessions.reads;
+            let sessions = counters.all.sessions.reads;
             assert_eq!(sessions.violated[0], 0);
             checked += sessions.checked[0];
         }
@@ -63,23 +63,23 @@ fn a_strict_quorum_that_merges_is_never_stale() {
 #[test]
 #[ignore = "slow"]
 fn results_do_not_depend_on_threads() {
-    let scenarios = merging()
+    let scenarios = merge_scenarios()
         .replicas(3..=3)
         .policies(&[policy::multi_primary, policy::gossip, policy::quorum])
         .sometimes(Feature::ReadRepair, 80)
         .always(Feature::Caches);
 
     scenarios.check(30, |sample| {
-        let alone = format!("{:?}", sample.run(1)[0].trials);
+        let serial = format!("{:?}", sample.run(1)[0].trials);
         let parallel = format!("{:?}", sample.run(4)[0].trials);
-        assert!(alone == parallel, "threads change the results");
+        assert!(serial == parallel, "threads change the results");
     });
 }
 
 /// Failed replicas miss writes and receive them later by hints, anti-entropy or fallback nodes.
 #[test]
-fn outages_lose_no_update() {
-    let scenarios = merging()
+fn outages_lose_no_updates() {
+    let scenarios = merge_scenarios()
         .replicas(4..=4)
         .policies(&[
             policy::multi_primary,
@@ -97,8 +97,8 @@ fn outages_lose_no_update() {
 
     scenarios.check(30, |sample| {
         for trial in sample.trials() {
-            let (kept, all) = trial.namespaces[0].updates_kept.as_fraction();
-            assert_eq!(kept, all);
+            let (kept, total) = trial.namespaces[0].updates_kept.as_fraction();
+            assert_eq!(kept, total);
         }
     });
 }

@@ -8,9 +8,9 @@
 use std::collections::BTreeMap;
 
 use edgelag_model::workload::OpKind;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{
-    Finding, TRIALS, agrees, complement, load_with, millis, reads, run_all, standard_error,
+    CaseResult, TRIALS, agrees, complement, load_with, millis, reads, run_all, standard_error,
 };
 
 const SCENARIO: &str = include_str!("../../../../scenarios/pbs.toml");
@@ -119,13 +119,13 @@ struct Quorum {
 }
 
 /// The rest of a row of a [`Table`].
-struct Expected {
+struct ExpectedMetric {
     metric: &'static str,
     value: f64,
 }
 
-fn rows_by_quorum(table: Table) -> BTreeMap<Quorum, Vec<Expected>> {
-    let mut rows: BTreeMap<Quorum, Vec<Expected>> = BTreeMap::new();
+fn rows_by_quorum(table: Table) -> BTreeMap<Quorum, Vec<ExpectedMetric>> {
+    let mut rows: BTreeMap<Quorum, Vec<ExpectedMetric>> = BTreeMap::new();
     for line in table.lines() {
         let cells: Vec<&str> = line.trim().split(',').collect();
         let [n, r, w, metric, value] = cells[..] else {
@@ -140,18 +140,18 @@ fn rows_by_quorum(table: Table) -> BTreeMap<Quorum, Vec<Expected>> {
         let value = value.parse().unwrap();
         rows.entry(quorum)
             .or_default()
-            .push(Expected { metric, value });
+            .push(ExpectedMetric { metric, value });
     }
     rows
 }
 
 /// The scenario at one point of its sweep, with this number of isolated writes and half as many
 /// probed ones; one operation per 10 s.
-fn run_point(locations: &str, quorum: Quorum, writes: f64, more: &[&str]) -> Finding {
+fn run_point(locations: &str, quorum: Quorum, writes: f64, overrides: &[&str]) -> CaseResult {
     let Quorum { n, r, w } = quorum;
     let replicas: Vec<String> = (1..=n).map(|replica| format!("\"r{replica}\"")).collect();
-    let begin_at = locations.split(',').count() as f64;
-    let duration = (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64;
+    let location_count = locations.split(',').count() as f64;
+    let duration = (writes * 10.0 / f64::from(TRIALS) / location_count) as u64;
     let writes_per_trial = (writes / f64::from(TRIALS)) as u64;
 
     let mut settings = vec![
@@ -164,43 +164,46 @@ fn run_point(locations: &str, quorum: Quorum, writes: f64, more: &[&str]) -> Fin
     ];
 
     settings.extend((4..=n).map(|replica| format!("locations.own.r{replica}={{}}")));
-    settings.extend(more.iter().map(|setting| (*setting).to_owned()));
+    settings.extend(overrides.iter().map(|setting| (*setting).to_owned()));
     run_all(&load_with(SCENARIO, &settings)).remove(0)
 }
 
 /// Runs each point of a table once and compares it with its rows.
-fn holds(locations: &str, table: Table, writes: f64, more: &[&str]) {
+fn assert_matches_table(locations: &str, table: Table, writes: f64, overrides: &[&str]) {
     for (quorum, rows) in rows_by_quorum(table) {
-        let found = run_point(locations, quorum, writes, more);
-        for Expected { metric, value } in rows {
-            let what = format!("{locations} {quorum:?} {metric}");
-            check(&what, &found, metric, value);
+        let result = run_point(locations, quorum, writes, overrides);
+        for ExpectedMetric { metric, value } in rows {
+            let label = format!("{locations} {quorum:?} {metric}");
+            assert_metric(&label, &result, metric, value);
         }
 
         if quorum.r + quorum.w > quorum.n {
-            never_stale(&found);
+            assert_never_stale(&result);
         }
     }
 }
 
-fn check(what: &str, found: &Finding, metric: &str, value: f64) {
+fn assert_metric(label: &str, result: &CaseResult, metric: &str, expected: f64) {
     let (kind, point) = metric.rsplit_once('_').expect("a metric and its point");
     match kind {
-        "Lr" => near(what, millis(found.read("latency", point)), value),
-        "Lw" => near(what, millis(found.write("latency", point)), value),
-        "t" => near(what, millis(found.read("t_visibility", point)), value),
+        "Lr" => assert_percentile_near(label, millis(result.read("latency", point)), expected),
+        "Lw" => assert_percentile_near(label, millis(result.write("latency", point)), expected),
+        "t" => assert_percentile_near(label, millis(result.read("t_visibility", point)), expected),
         "P_consistent" | "P_stale" => {
-            let stale = found.stale_after(point[1..].parse().expect("milliseconds"));
-            let share = if kind == "P_stale" {
+            let stale = result.stale_after(point[1..].parse().expect("milliseconds"));
+            let fraction = if kind == "P_stale" {
                 stale
             } else {
                 complement(stale)
             };
-            let off = (share.value - value).abs();
-            println!("{what}: {:.6} for {value}, off by {off:.6}", share.value);
+            let deviation = (fraction.value - expected).abs();
+            println!(
+                "{label}: {:.6} for {expected}, off by {deviation:.6}",
+                fraction.value
+            );
             assert!(
-                off <= 4.0 * standard_error(&share) + 0.0005,
-                "{what}: {share:?} for {value}"
+                deviation <= 4.0 * standard_error(&fraction) + 0.0005,
+                "{label}: {fraction:?} for {expected}"
             );
         }
         other => panic!("unknown metric {other}"),
@@ -210,28 +213,30 @@ fn check(what: &str, found: &Finding, metric: &str, value: f64) {
 /// Asserts that a percentile agrees within four standard errors and 1% for the table's own
 /// simulation, and within 3% in any case. Percentiles with few values in the tail have no
 /// interval.
-fn near(what: &str, found: Estimate, value: f64) {
-    let error = found.interval.map_or(value, |_| standard_error(&found));
-    let off = (found.value - value).abs();
-    println!("{what}: {:.4} ± {error:.4} for {value}", found.value);
+fn assert_percentile_near(label: &str, actual: IntervalEstimate, expected: f64) {
+    let error = actual
+        .interval
+        .map_or(expected, |_| standard_error(&actual));
+    let deviation = (actual.value - expected).abs();
+    println!("{label}: {:.4} ± {error:.4} for {expected}", actual.value);
     assert!(
-        off <= (4.0 * error + 0.01 * value).min(0.03 * value),
-        "{what}: {found:?} for {value}"
+        deviation <= (4.0 * error + 0.01 * expected).min(0.03 * expected),
+        "{label}: {actual:?} for {expected}"
     );
 }
 
 /// With R + W > N neither sampled reads nor probes are stale.
-fn never_stale(found: &Finding) {
-    assert_eq!(found.read("fresh_at_commit", "rate").value, 1.0);
-    assert_eq!(found.read("stale_rate", "rate").value, 0.0);
-    let asked = found.share(|tally| (0, reads(tally)));
-    assert!(asked.n > 100_000);
+fn assert_never_stale(result: &CaseResult) {
+    assert_eq!(result.read("fresh_at_commit", "rate").value, 1.0);
+    assert_eq!(result.read("stale_rate", "rate").value, 0.0);
+    let all_reads = result.fraction(|counters| (0, reads(counters)));
+    assert!(all_reads.n > 100_000);
 }
 
 #[test]
 #[ignore = "slow"]
 fn lnkd_ssd() {
-    holds("\"lnkd-ssd\"", LNKD_SSD, 1e6, &[]);
+    assert_matches_table("\"lnkd-ssd\"", LNKD_SSD, 1e6, &[]);
 }
 
 /// The tail of this fit is so heavy that two million writes leave a standard error of 1.3% at
@@ -243,19 +248,19 @@ fn before_release_lnkd_disk() {
         "namespace.pbs.visibility.isolated_writes={}",
         10_000_000 / TRIALS
     );
-    holds("\"lnkd-disk\"", LNKD_DISK, 2e6, &[&isolated_writes]);
+    assert_matches_table("\"lnkd-disk\"", LNKD_DISK, 2e6, &[&isolated_writes]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn ymmr() {
-    holds("\"ymmr\"", YMMR, 1e6, &[]);
+    assert_matches_table("\"ymmr\"", YMMR, 1e6, &[]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn wan() {
-    holds("\"wan-1\",\"wan-2\",\"wan-3\"", WAN, 1e6, &[]);
+    assert_matches_table("\"wan-1\",\"wan-2\",\"wan-3\"", WAN, 1e6, &[]);
 }
 
 #[test]
@@ -270,11 +275,11 @@ fn exponential_legs() {
             r#"network.legs.read_request={ exponential.mean = "1ms" }"#,
             r#"network.legs.read_response={ exponential.mean = "1ms" }"#,
         ];
-        holds("\"lnkd-ssd\"", table, 1e6, &settings);
+        assert_matches_table("\"lnkd-ssd\"", table, 1e6, &settings);
     }
 }
 
-const RANDOM: [&str; 4] = [
+const RANDOM_QUORUMS: [&str; 4] = [
     r#"namespace.pbs.replication.quorum.reads_to="random""#,
     r#"namespace.pbs.replication.quorum.writes_to="random""#,
     "namespace.pbs.keys.count=1",
@@ -282,31 +287,31 @@ const RANDOM: [&str; 4] = [
 ];
 
 /// Asserts for each k the share of reads within k versions of the newest, with random quorums.
-fn assert_within_versions(quorum: Quorum, shares: &[(usize, f64)]) {
-    let mut settings = RANDOM.to_vec();
+fn assert_k_staleness(quorum: Quorum, expected: &[(usize, f64)]) {
+    let mut settings = RANDOM_QUORUMS.to_vec();
     settings.push(r#"warmup="10000s""#);
-    let found = run_point("\"lnkd-ssd\"", quorum, 1e6, &settings);
+    let result = run_point("\"lnkd-ssd\"", quorum, 1e6, &settings);
 
-    for &(k, share) in shares {
-        let within = complement(found.behind_by(k));
-        agrees(&format!("{quorum:?} within {k}"), within, share);
+    for &(k, fraction) in expected {
+        let within = complement(result.behind_by(k));
+        agrees(&format!("{quorum:?} within {k}"), within, fraction);
     }
 }
 
 /// A read misses each of the last k writes independently, with probability C(N − W, R)/C(N, R).
 #[test]
 fn versions_behind_random_quorums() {
-    let of_single_replicas = [
+    let one_replica = [
         (2, 0.555_555_6),
         (3, 0.703_703_7),
         (5, 0.868_312_8),
         (10, 0.982_658_5),
     ];
-    assert_within_versions(Quorum { n: 3, r: 1, w: 1 }, &of_single_replicas);
+    assert_k_staleness(Quorum { n: 3, r: 1, w: 1 }, &one_replica);
 
-    let with_a_pair = [(1, 0.666_666_7), (2, 0.888_888_9), (5, 0.995_884_8)];
-    assert_within_versions(Quorum { n: 3, r: 1, w: 2 }, &with_a_pair);
-    assert_within_versions(Quorum { n: 3, r: 2, w: 1 }, &with_a_pair);
+    let two_replicas = [(1, 0.666_666_7), (2, 0.888_888_9), (5, 0.995_884_8)];
+    assert_k_staleness(Quorum { n: 3, r: 1, w: 2 }, &two_replicas);
+    assert_k_staleness(Quorum { n: 3, r: 2, w: 1 }, &two_replicas);
 }
 
 /// Two quorums of 30 among 100 are disjoint with probability 1.884349e-6. Among 400,000 reads this
@@ -314,21 +319,21 @@ fn versions_behind_random_quorums() {
 #[test]
 #[ignore = "slow"]
 fn large_random_quorums_intersect() {
-    let mut settings = RANDOM.to_vec();
+    let mut settings = RANDOM_QUORUMS.to_vec();
     settings.push("client.pbs.mix={ read = 99, write = 1 }");
     let quorum = Quorum {
         n: 100,
         r: 30,
         w: 30,
     };
-    let found = run_point("\"lnkd-ssd\"", quorum, 400_000.0, &settings);
+    let result = run_point("\"lnkd-ssd\"", quorum, 400_000.0, &settings);
 
-    let mut all = 0;
+    let mut total = 0;
     let mut stale = 0;
-    for checked in found.each(|tally| tally.all.op(OpKind::Read).checked) {
-        all += checked.reads;
+    for checked in result.per_trial(|counters| counters.all.op(OpKind::Read).checked) {
+        total += checked.reads;
         stale += checked.stale;
     }
-    assert!(all > 390_000);
-    assert!(stale <= 6, "{stale} of {all}");
+    assert!(total > 390_000);
+    assert!(stale <= 6, "{stale} of {total}");
 }

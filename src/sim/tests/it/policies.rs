@@ -2,34 +2,34 @@
 //! outages. Each test explains why its invariant holds.
 
 mod convergence;
-mod cut_off;
 mod elsewhere;
+mod partitions;
 mod updates;
 
 use edgelag_model::workload::OpKind;
 use edgelag_test_support::generator::part::{all, number, set};
 use edgelag_test_support::generator::{
-    ALL_OPERATIONS, Feature, READS_AND_WRITES, Sample, Scenarios, policy,
+    ALL_OPERATIONS, Feature, GeneratedScenario, READS_AND_WRITES, Scenarios, policy,
 };
 use edgelag_test_support::lab::count_stale;
 
-use crate::properties::{assert_no_staler, stale_reads_of};
+use crate::properties::{assert_no_staler, stale_read_count};
 
 /// Scenarios of any policy, with outages in half of them and other faults in half of them.
-fn failing() -> Scenarios {
+fn fault_scenarios() -> Scenarios {
     Scenarios::any_policy().allow(&[Feature::Outages, Feature::Faults])
 }
 
 /// Asserts that each operation of regular arrivals completes or fails exactly once. Returns the
 /// number of failures.
-fn assert_each_operation_ends(sample: &Sample) -> u64 {
+fn assert_each_operation_ends(sample: &GeneratedScenario) -> u64 {
     let trial = sample.trial();
     let mut responses = 0;
     let mut failures = 0;
     for kind in OpKind::ALL {
-        let tally = trial.namespaces[0].all.op(kind);
-        responses += tally.latency.count();
-        failures += tally.failed.iter().sum::<u64>();
+        let counters = trial.namespaces[0].all.op(kind);
+        responses += counters.latency.count();
+        failures += counters.failed.iter().sum::<u64>();
     }
 
     assert_eq!(
@@ -45,8 +45,10 @@ fn assert_each_operation_ends(sample: &Sample) -> u64 {
 /// replica, however often it received the request.
 #[test]
 #[ignore = "slow"]
-fn a_strict_quorum_is_never_stale_however_it_repairs() {
-    let scenarios = failing().replicas(2..=6).policies(&[policy::strict_quorum]);
+fn strict_quorum_with_repair_is_never_stale() {
+    let scenarios = fault_scenarios()
+        .replicas(2..=6)
+        .policies(&[policy::strict_quorum]);
 
     let mut all_reads = 0;
     scenarios.check(150, |sample| {
@@ -61,8 +63,8 @@ fn a_strict_quorum_is_never_stale_however_it_repairs() {
 /// completes or fails exactly once, whatever is down, rejected or retried.
 #[test]
 #[ignore = "slow"]
-fn each_operation_ends_exactly_once_whatever_fails() {
-    let scenarios = failing()
+fn operations_end_exactly_once_under_faults() {
+    let scenarios = fault_scenarios()
         .sometimes(Feature::WriteQuotas, 33)
         .sometimes(Feature::ReadQuotas, 33)
         .sometimes(Feature::AtomicUpdates, 67)
@@ -79,7 +81,7 @@ fn each_operation_ends_exactly_once_whatever_fails() {
 /// T, and the read began at t or earlier. `versions = K`: a response at t is at most K versions
 /// behind the primary, which had all versions committed at the start of the read.
 #[test]
-fn reads_are_within_their_bounds() {
+fn reads_respect_staleness_bounds() {
     let scenarios = Scenarios::any_policy()
         .policies(&[
             policy::bounded_backups,
@@ -90,19 +92,19 @@ fn reads_are_within_their_bounds() {
         .mixes(&[READS_AND_WRITES, ALL_OPERATIONS])
         .sometimes(Feature::Outages, 33);
 
-    let mut most_overdue = 0;
-    let mut most_behind = 0;
+    let mut max_stale_by = 0;
+    let mut max_behind = 0;
     scenarios.check(150, |sample| {
         let trial = sample.trial();
-        let overdue = trial.namespaces[0].overdue.max().unwrap_or(0);
+        let stale_by = trial.namespaces[0].overdue.max().unwrap_or(0);
         let behind = trial.namespaces[0].all.max_versions_behind() as u64;
 
         for policy in ["primary-backup", "consensus"] {
             let age = format!("namespace.kv.replication.{policy}.bounds.age");
             if sample.has(&age) {
                 assert!(
-                    overdue <= sample.millis(&age) * 1_000_000,
-                    "{overdue} ns overdue"
+                    stale_by <= sample.millis(&age) * 1_000_000,
+                    "{stale_by} ns overdue"
                 );
             }
 
@@ -115,13 +117,13 @@ fn reads_are_within_their_bounds() {
             }
         }
 
-        most_overdue = most_overdue.max(overdue);
-        most_behind = most_behind.max(behind);
+        max_stale_by = max_stale_by.max(stale_by);
+        max_behind = max_behind.max(behind);
     });
 
     assert!(
-        most_overdue > 200_000_000 && most_behind >= 4,
-        "the bounds were not tried: {most_overdue} ns, {most_behind} versions"
+        max_stale_by > 200_000_000 && max_behind >= 4,
+        "the bounds were not tried: {max_stale_by} ns, {max_behind} versions"
     );
 }
 
@@ -135,7 +137,7 @@ fn repairs_never_make_reads_staler() {
         .replicas(3..=5)
         .policies(&[|context| {
             let r = number(2..=context.replicas.len());
-            policy::quorum_of(context, all([set("r", r), set("w", number(1..=2))]))
+            policy::quorum_with(context, all([set("r", r), set("w", number(1..=2))]))
         }])
         .mixes(&[READS_AND_WRITES])
         .never(Feature::ReadRepair)
@@ -143,8 +145,8 @@ fn repairs_never_make_reads_staler() {
         .never(Feature::Hints)
         .never(Feature::HedgedQuorums);
 
-    let mut before = 0;
-    let mut after = 0;
+    let mut stale_without_repair = 0;
+    let mut stale_with_repair = 0;
     scenarios.check(80, |sample| {
         let unrepaired = sample.trial();
         for repair in [
@@ -159,9 +161,12 @@ fn repairs_never_make_reads_staler() {
                 .with(&format!("namespace.kv.replication.quorum.{repair}"))
                 .trial();
             assert_no_staler(&repaired, &unrepaired);
-            before += stale_reads_of(&unrepaired);
-            after += stale_reads_of(&repaired);
+            stale_without_repair += stale_read_count(&unrepaired);
+            stale_with_repair += stale_read_count(&repaired);
         }
     });
-    assert!(after < before, "{after} of {before} stale reads are left");
+    assert!(
+        stale_with_repair < stale_without_repair,
+        "{stale_with_repair} of {stale_without_repair} stale reads are left"
+    );
 }

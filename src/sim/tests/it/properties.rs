@@ -7,19 +7,19 @@ mod purge;
 mod staleness_window;
 mod unrelated;
 
-use edgelag_experiment::{self as experiment, Row};
+use edgelag_experiment::{self as experiment, SummaryRow};
 use edgelag_model::case::MetricName;
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations};
+use edgelag_sim::counters::{LocationCounters, NamespaceCounters, TrialResult};
 use edgelag_test_support::generator::part::{all, fields, millis, one_of, set};
-use edgelag_test_support::generator::policy::{self, Mode, ReadFrom};
+use edgelag_test_support::generator::policy::{self, Mode, ReadSource};
 use edgelag_test_support::generator::{
-    ALL_OPERATIONS, Feature, READS_AND_WRITES, Sample, Scenarios,
+    ALL_OPERATIONS, Feature, GeneratedScenario, READS_AND_WRITES, Scenarios,
 };
 use edgelag_test_support::lab::{FindByName, count_stale};
 
 #[track_caller]
-fn assert_never_stale(sample: &Sample) {
+fn assert_never_stale(sample: &GeneratedScenario) {
     let mut all_reads = 0;
     for trial in sample.trials() {
         let (reads, stale) = count_stale(&trial.namespaces[0]);
@@ -30,7 +30,7 @@ fn assert_never_stale(sample: &Sample) {
 }
 
 /// Simple scenarios with one or two tiers of caches.
-fn cached() -> Scenarios {
+fn cache_scenarios() -> Scenarios {
     Scenarios::simple().always(Feature::Caches)
 }
 
@@ -57,7 +57,7 @@ fn one_store_with_bounded_delays() -> Scenarios {
 /// R + W > N: any R replicas include one of the W that had the write when it committed.
 #[test]
 #[ignore = "slow"]
-fn a_strict_quorum_is_never_stale() {
+fn strict_quorum_is_never_stale() {
     Scenarios::simple()
         .replicas(1..=6)
         .policies(&[policy::strict_quorum])
@@ -68,12 +68,12 @@ fn a_strict_quorum_is_never_stale() {
 /// holds for stores that must all acknowledge.
 #[test]
 #[ignore = "slow"]
-fn a_synchronous_policy_is_never_stale() {
-    let backups: policy::Policy = |context| {
+fn synchronous_replication_is_never_stale() {
+    let backups: policy::PolicyStrategy = |context| {
         let modes = [Mode::Synchronous, Mode::AllBackups];
-        policy::primary_backup_with(context, &modes, ReadFrom::Either)
+        policy::primary_backup_with(context, &modes, ReadSource::Either)
     };
-    let stores: policy::Policy = |_| set("replication.stores.ack", "all");
+    let stores: policy::PolicyStrategy = |_| set("replication.stores.ack", "all");
 
     Scenarios::simple()
         .replicas(2..=3)
@@ -84,8 +84,10 @@ fn a_synchronous_policy_is_never_stale() {
 /// Without writes there is no newer version.
 #[test]
 #[ignore = "slow"]
-fn without_writes_nothing_is_stale() {
-    cached().mixes(&["read = 1"]).check(60, assert_never_stale);
+fn read_only_workload_is_never_stale() {
+    cache_scenarios()
+        .mixes(&["read = 1"])
+        .check(60, assert_never_stale);
 }
 
 /// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each location, and each
@@ -99,11 +101,11 @@ fn each_operation_ends_exactly_once() {
     scenarios.check(100, |regular| {
         let operations = regular.regular_operations();
         for trial in regular.trials() {
-            let tally = &trial.namespaces[0];
-            assert_eq!(answered(&tally.all), operations);
+            let counters = &trial.namespaces[0];
+            assert_eq!(response_count(&counters.all), operations);
 
-            let locations = tally.locations.iter().flatten();
-            let counts: Vec<u64> = locations.map(|location| answered(location)).collect();
+            let locations = counters.locations.iter().flatten();
+            let counts: Vec<u64> = locations.map(|location| response_count(location)).collect();
             assert!(
                 counts.iter().all(|&count| count == 0 || count == 100),
                 "{counts:?}"
@@ -116,7 +118,7 @@ fn each_operation_ends_exactly_once() {
             .with("client.users.arrivals.poisson = '40/s'");
         let mean = 4.0 * operations as f64;
         for trial in poisson.trials() {
-            let count = answered(&trial.namespaces[0].all) as f64;
+            let count = response_count(&trial.namespaces[0].all) as f64;
             assert!(
                 (count - mean).abs() < 5.0 * mean.sqrt(),
                 "{count} of {mean}"
@@ -126,8 +128,8 @@ fn each_operation_ends_exactly_once() {
 }
 
 /// The number of answered operations of all kinds.
-fn answered(tally: &LocationTally) -> u64 {
-    let counts = OpKind::ALL.map(|kind| tally.op(kind).latency.count());
+fn response_count(counters: &LocationCounters) -> u64 {
+    let counts = OpKind::ALL.map(|kind| counters.op(kind).latency.count());
     counts.iter().sum()
 }
 
@@ -136,7 +138,7 @@ fn answered(tally: &LocationTally) -> u64 {
 /// until it is last used. The commit that a read misses came after the replica was read.
 #[test]
 #[ignore = "slow"]
-fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
+fn staleness_is_bounded_by_ttl_plus_fetch() {
     const TTL: &str = "namespace.kv.cache.edge.ttl";
     let scenarios = one_store_with_bounded_delays().with(all([
         set(TTL, millis(0..=3_000)),
@@ -145,13 +147,13 @@ fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
 
     let mut stale_reads = 0;
     scenarios.check(100, |sample| {
-        let way_back = sample.millis(RTT) / 2 + 1 + 2 * sample.millis(MAX_JITTER);
-        let most = (sample.millis(TTL) + way_back) * 1_000_000;
+        let return_trip = sample.millis(RTT) / 2 + 1 + 2 * sample.millis(MAX_JITTER);
+        let bound = (sample.millis(TTL) + return_trip) * 1_000_000;
         for trial in sample.trials() {
-            let overdue = &trial.namespaces[0].overdue;
-            stale_reads += overdue.count();
-            let longest = overdue.max().unwrap_or(0);
-            assert!(longest <= most, "{longest} ns are more than {most} ns");
+            let stale_by = &trial.namespaces[0].overdue;
+            stale_reads += stale_by.count();
+            let longest = stale_by.max().unwrap_or(0);
+            assert!(longest <= bound, "{longest} ns are more than {bound} ns");
         }
     });
 
@@ -167,7 +169,7 @@ fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
 /// not nested, or for updates, whose writes wait for their reads.)
 #[test]
 #[ignore = "slow"]
-fn a_larger_r_never_makes_reads_staler() {
+fn larger_r_never_makes_reads_staler() {
     let scenarios = Scenarios::simple()
         .replicas(2..=5)
         .policies(&[policy::quorum])
@@ -179,15 +181,15 @@ fn a_larger_r_never_makes_reads_staler() {
 
     let mut stale_reads = 0;
     scenarios.check(60, |sample| {
-        let mut before: Vec<Observations> = Vec::new();
+        let mut previous: Vec<TrialResult> = Vec::new();
         for r in 1..=sample.locations("namespace.kv.replicas").len() {
             let with_r = sample.with(&format!("namespace.kv.replication.quorum.r = {r}"));
-            let now = with_r.trials();
-            for (smaller_r, larger_r) in before.iter().zip(&now) {
+            let current = with_r.trials();
+            for (smaller_r, larger_r) in previous.iter().zip(&current) {
                 assert_no_staler(larger_r, smaller_r);
-                stale_reads += stale_reads_of(smaller_r);
+                stale_reads += stale_read_count(smaller_r);
             }
-            before = now;
+            previous = current;
         }
     });
 
@@ -197,20 +199,22 @@ fn a_larger_r_never_makes_reads_staler() {
     );
 }
 
-pub(crate) fn stale_reads_of(trial: &Observations) -> u64 {
+pub(crate) fn stale_read_count(trial: &TrialResult) -> u64 {
     trial.namespaces[0].all.op(OpKind::Read).checked.stale
 }
 
 /// Asserts that a trial has the reads of `reference`, and that they are no staler by any measure.
 #[track_caller]
-pub(crate) fn assert_no_staler(trial: &Observations, reference: &Observations) {
-    let found = trial.namespaces[0].all.op(OpKind::Read).checked;
-    let most = reference.namespaces[0].all.op(OpKind::Read).checked;
+pub(crate) fn assert_no_staler(trial: &TrialResult, reference: &TrialResult) {
+    let actual = trial.namespaces[0].all.op(OpKind::Read).checked;
+    let bound = reference.namespaces[0].all.op(OpKind::Read).checked;
 
-    assert_eq!(found.reads, most.reads);
+    assert_eq!(actual.reads, bound.reads);
     assert!(
-        found.stale <= most.stale && found.behind <= most.behind && found.overdue <= most.overdue,
-        "{found:?} is staler than {most:?}"
+        actual.stale <= bound.stale
+            && actual.behind <= bound.behind
+            && actual.overdue <= bound.overdue,
+        "{actual:?} is staler than {bound:?}"
     );
 }
 
@@ -221,17 +225,19 @@ pub(crate) fn assert_no_staler(trial: &Observations, reference: &Observations) {
 fn counts_add_up() {
     let mut stale_reads = 0;
     let mut coalesced = 0;
-    cached().mixes(&[ALL_OPERATIONS]).check(120, |sample| {
-        for trial in sample.trials() {
-            let tally = &trial.namespaces[0];
-            assert_verdicts_add_up(tally);
-            assert_locations_add_up(tally);
-            assert_requests_add_up(&tally.all, sample);
+    cache_scenarios()
+        .mixes(&[ALL_OPERATIONS])
+        .check(120, |sample| {
+            for trial in sample.trials() {
+                let counters = &trial.namespaces[0];
+                assert_read_checks_add_up(counters);
+                assert_locations_add_up(counters);
+                assert_requests_add_up(&counters.all, sample);
 
-            stale_reads += stale_reads_of(&trial);
-            coalesced += tally.all.first.coalesced;
-        }
-    });
+                stale_reads += stale_read_count(&trial);
+                coalesced += counters.all.first.coalesced;
+            }
+        });
 
     assert!(
         stale_reads > 1_000 && coalesced > 100,
@@ -239,40 +245,40 @@ fn counts_add_up() {
     );
 }
 
-fn assert_verdicts_add_up(tally: &NamespaceTally) {
-    let read = tally.all.op(OpKind::Read);
+fn assert_read_checks_add_up(counters: &NamespaceCounters) {
+    let read = counters.all.op(OpKind::Read);
     let checked = read.checked;
 
     assert_eq!(checked.reads, read.latency.count());
-    assert_eq!(tally.all.causes.iter().sum::<u64>(), checked.stale);
-    assert_eq!(tally.all.behind_up_to(100), checked.reads);
-    assert_eq!(tally.all.behind_by(0), checked.reads - checked.stale);
-    assert_eq!(tally.overdue.count(), checked.stale);
-    assert_eq!(tally.overdue.sum(), checked.overdue);
+    assert_eq!(counters.all.causes.iter().sum::<u64>(), checked.stale);
+    assert_eq!(counters.all.behind_up_to(100), checked.reads);
+    assert_eq!(counters.all.behind_by(0), checked.reads - checked.stale);
+    assert_eq!(counters.overdue.count(), checked.stale);
+    assert_eq!(counters.overdue.sum(), checked.overdue);
 }
 
-fn assert_locations_add_up(tally: &NamespaceTally) {
+fn assert_locations_add_up(counters: &NamespaceCounters) {
     for kind in OpKind::ALL {
-        let mut answered = 0;
+        let mut responses = 0;
         let mut stale = 0;
-        for location in tally.locations.iter().flatten() {
-            answered += location.op(kind).latency.count();
+        for location in counters.locations.iter().flatten() {
+            responses += location.op(kind).latency.count();
             stale += location.op(kind).checked.stale;
         }
-        assert_eq!(answered, tally.all.op(kind).latency.count());
-        assert_eq!(stale, tally.all.op(kind).checked.stale);
+        assert_eq!(responses, counters.all.op(kind).latency.count());
+        assert_eq!(stale, counters.all.op(kind).checked.stale);
     }
 }
 
-fn assert_requests_add_up(tally: &LocationTally, sample: &Sample) {
-    let reads = tally.op(OpKind::Read).checked.reads + tally.op(OpKind::Update).checked.reads;
-    assert_eq!(tally.first.requests, reads, "each read meets a cache");
+fn assert_requests_add_up(counters: &LocationCounters, sample: &GeneratedScenario) {
+    let reads = counters.op(OpKind::Read).checked.reads + counters.op(OpKind::Update).checked.reads;
+    assert_eq!(counters.first.requests, reads, "each read meets a cache");
 
-    let mut tiers = vec![("local", tally.first), ("edge", tally.later_edge)];
+    let mut tiers = vec![("local", counters.first), ("edge", counters.later_edge)];
     if !sample.has("namespace.kv.cache.local") {
-        tiers = vec![("edge", tally.first)];
+        tiers = vec![("edge", counters.first)];
     }
-    tiers.push(("upper", tally.upper));
+    tiers.push(("upper", counters.upper));
     tiers.retain(|(name, _)| sample.has(&format!("namespace.kv.cache.{name}")));
     for (_, tier) in &tiers {
         assert!(tier.hits + tier.coalesced <= tier.requests);
@@ -285,10 +291,10 @@ fn assert_requests_add_up(tally: &LocationTally, sample: &Sample) {
     }
     for (position, (name, tier)) in tiers.iter().enumerate() {
         let next = tiers.get(position + 1);
-        let forwarded = next.map_or(tally.origin_requests, |(_, next)| next.requests);
+        let forwarded = next.map_or(counters.origin_requests, |(_, next)| next.requests);
 
         let misses = tier.requests - tier.hits - tier.coalesced;
-        if position == 0 || shares_all_answers(sample, name) {
+        if position == 0 || reuses_all_responses(sample, name) {
             assert_eq!(forwarded, misses, "{name}");
         } else {
             assert!(
@@ -301,7 +307,7 @@ fn assert_requests_add_up(tally: &LocationTally, sample: &Sample) {
 
 /// Whether a later tier may serve every response again when it arrives. If not, a request that has
 /// joined a fetch needs one of its own afterward, and the tier still counts it as coalesced.
-fn shares_all_answers(sample: &Sample, tier: &str) -> bool {
+fn reuses_all_responses(sample: &GeneratedScenario, tier: &str) -> bool {
     let setting = |key: &str| sample.get(&format!("namespace.kv.cache.{tier}.{key}"));
     let zero = "0ms".into();
     setting("ttl") != Some(&zero)
@@ -314,28 +320,34 @@ fn shares_all_answers(sample: &Sample, tier: &str) -> bool {
 /// The stale rate equals 1 − the share of reads that are 0 versions behind.
 #[test]
 #[ignore = "slow"]
-fn the_curve_of_missed_versions_starts_at_the_fresh_reads() {
-    cached().mixes(&[READS_AND_WRITES]).check(20, |sample| {
-        let outcomes = sample.run(1);
-        let stale = experiment::summarize(&outcomes)
-            .find("kv", "read", "stale_rate", "rate")
-            .expect("there are reads")
-            .value;
+fn versions_behind_curve_starts_at_fresh_rate() {
+    cache_scenarios()
+        .mixes(&[READS_AND_WRITES])
+        .check(20, |sample| {
+            let trials = sample.run(1);
+            let stale = experiment::summarize(&trials)
+                .find("kv", "read", "stale_rate", "rate")
+                .expect("there are reads")
+                .value;
 
-        let curves = experiment::curves(&outcomes[0]);
-        let first_point = curves[0].behind.first();
-        let fresh = first_point.map_or(1.0, |point| point.estimate.value);
-        assert!((1.0 - fresh - stale).abs() < 1e-12, "{fresh} and {stale}");
-    });
+            let curves = experiment::curves(&trials[0]);
+            let first_point = curves[0].versions_behind.first();
+            let fresh = first_point.map_or(1.0, |point| point.estimate.value);
+            assert!((1.0 - fresh - stale).abs() < 1e-12, "{fresh} and {stale}");
+        });
 }
 
 /// Compares the rows that `is_compared` selects. Their order follows the first mention of
 /// locations, so it is ignored.
 #[track_caller]
-fn assert_same_rows(first: &Sample, second: &Sample, is_compared: fn(&Row) -> bool) {
-    let sorted_rows = |sample: &Sample| {
+fn assert_same_rows(
+    first: &GeneratedScenario,
+    second: &GeneratedScenario,
+    filter: fn(&SummaryRow) -> bool,
+) {
+    let sorted_rows = |sample: &GeneratedScenario| {
         let mut rows = sample.rows();
-        rows.retain(is_compared);
+        rows.retain(filter);
         rows.sort_by(|a, b| a.location().cmp(&b.location()));
         rows
     };
@@ -352,16 +364,18 @@ fn assert_same_rows(first: &Sample, second: &Sample, is_compared: fn(&Row) -> bo
 /// identical with and without a second one.
 #[test]
 #[ignore = "slow"]
-fn a_second_namespace_does_not_affect_the_first() {
+fn namespaces_are_independent() {
     let other = "namespace.aaa = { keys.count = 3, replicas = ['NRT', 'JNB'], \
                  replication.quorum = { r = 1, w = 1 } }, \
                  client.aaa = { at = ['SYD', 'FRA'], per_location = true, namespace = 'aaa', \
                  arrivals.poisson = '30/s', mix = { read = 0.5, write = 0.5 } }";
 
-    cached().mixes(&[ALL_OPERATIONS]).check(40, |alone| {
-        let beside = alone.preceded_by(other);
-        assert_same_rows(alone, &beside, |row| row.namespace() == Some("kv"));
-    });
+    cache_scenarios()
+        .mixes(&[ALL_OPERATIONS])
+        .check(40, |baseline| {
+            let combined = baseline.preceded_by(other);
+            assert_same_rows(baseline, &combined, |row| row.namespace() == Some("kv"));
+        });
 }
 
 /// Readers at an additional location do not affect others: random draws belong to operations, and
@@ -369,9 +383,9 @@ fn a_second_namespace_does_not_affect_the_first() {
 /// this scenario has neither.)
 #[test]
 #[ignore = "slow"]
-fn an_additional_location_does_not_affect_others() {
+fn extra_location_does_not_affect_others() {
     let writers = "at = ['SIN', 'IAD'], per_location = true, namespace = 'kv', arrivals.poisson = '10/s', mix.write = 1";
-    let scenarios = cached()
+    let scenarios = cache_scenarios()
         .never(Feature::UpperTiers)
         .mixes(&["read = 1"])
         .replace("client.writers", fields(writers));
@@ -405,15 +419,16 @@ fn an_additional_location_does_not_affect_others() {
 }
 
 /// What each trial has observed of stale reads and their times at a location, as text.
-fn stale_times(sample: &Sample, name: &str) -> Vec<String> {
+fn stale_times(sample: &GeneratedScenario, name: &str) -> Vec<String> {
     let mut locations = sample.case().locations.iter();
     let position = locations.position(|location| location.name == name);
     let position = position.expect("clients are there");
 
     let mut texts = Vec::new();
     for trial in sample.trials() {
-        let tally = trial.namespaces[0].locations[position].as_ref();
-        let observed = tally.map(|tally| (&tally.stale_times, tally.op(OpKind::Read).checked));
+        let counters = trial.namespaces[0].locations[position].as_ref();
+        let observed =
+            counters.map(|counters| (&counters.stale_times, counters.op(OpKind::Read).checked));
         texts.push(format!("{observed:?}"));
     }
     texts

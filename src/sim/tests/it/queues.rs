@@ -1,19 +1,19 @@
 //! Queues, timeouts and retries: invariants over many random scenarios, and worked examples.
 
 mod pools;
-mod refused;
+mod rejections;
 
 use edgelag_experiment::{self as experiment, RunError};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 use edgelag_test_support::generator::part::fields;
 use edgelag_test_support::generator::{Feature, Scenarios, policy};
 use edgelag_test_support::lab::{load, metric_named, rows, run, trial};
 use edgelag_test_support::scenario_text::scenario;
 
 /// Completed and failed operations by kind.
-fn ended(trial: &Observations) -> [u64; 4] {
+fn finished_ops(trial: &TrialResult) -> [u64; 4] {
     OpKind::ALL.map(|kind| {
         let op = trial.namespaces[0].all.op(kind);
         op.latency.count() + op.failed.iter().sum::<u64>()
@@ -47,30 +47,35 @@ fn every_operation_ends_exactly_once() {
     let mut operations = 0;
     let mut failed = 0;
     scenarios.check(130, |sample| {
-        let mut plain = sample.without("site");
-        for owner in [
+        let mut baseline = sample.without("site");
+        for table in [
             "namespace.kv",
             "namespace.kv.cache.edge",
             "namespace.kv.cache.upper",
         ] {
             for key in ["service", "concurrency", "queue"] {
-                plain = plain.without(&format!("{owner}.{key}"));
+                baseline = baseline.without(&format!("{table}.{key}"));
             }
         }
-        let plain = plain
+        let baseline = baseline
             .without("client.users.timeout")
             .without("client.users.hedge")
             .without("client.users.retries");
-        if !plain.is_valid() {
+        if !baseline.is_valid() {
             // A fault slows the servers down.
             return;
         }
-        let queued = sample.trial();
-        assert_eq!(ended(&plain.trial()), ended(&queued));
+        let queued_trial = sample.trial();
+        assert_eq!(finished_ops(&baseline.trial()), finished_ops(&queued_trial));
 
-        operations += ended(&queued).iter().sum::<u64>();
+        operations += finished_ops(&queued_trial).iter().sum::<u64>();
         for kind in OpKind::ALL {
-            failed += queued.namespaces[0].all.op(kind).failed.iter().sum::<u64>();
+            failed += queued_trial.namespaces[0]
+                .all
+                .op(kind)
+                .failed
+                .iter()
+                .sum::<u64>();
         }
     });
 
@@ -84,16 +89,16 @@ fn every_operation_ends_exactly_once() {
 /// Hedged reads also ask R replicas.
 #[test]
 #[ignore = "slow"]
-fn a_strict_quorum_is_never_stale_under_load() {
+fn strict_quorum_is_never_stale_under_load() {
     let mut reads = 0;
     overloaded()
         .policies(&[policy::strict_quorum])
         .check(200, |sample| {
             let trial = sample.trial();
             for kind in OpKind::ALL {
-                let checked = trial.namespaces[0].all.op(kind).checked;
-                assert_eq!(checked.stale, 0);
-                reads += checked.reads;
+                let checks = trial.namespaces[0].all.op(kind).checked;
+                assert_eq!(checks.stale, 0);
+                reads += checks.reads;
             }
         });
     assert!(reads > 5_000, "{reads}");
@@ -110,27 +115,27 @@ fn queues_follow_littles_law() {
         .always(Feature::Caches)
         .with(fields("warmup = '0s', start = 'cold'"));
 
-    let mut waited = 0;
+    let mut total_wait = 0;
     scenarios.check(60, |sample| {
-        for tally in &sample.trial().stations {
-            let integral: u128 = tally.bins.iter().map(|bin| bin.queued).sum();
-            let sum = tally.waits.sum();
+        for counters in &sample.trial().stations {
+            let integral: u128 = counters.bins.iter().map(|bin| bin.queued).sum();
+            let sum = counters.waits.sum();
             assert!(integral <= sum, "{integral} of {sum}");
 
-            let longest = u128::from(tally.waits.max().unwrap_or(0));
-            let cut_off = longest * u128::from(tally.most_queued);
-            assert!(sum - integral <= cut_off, "{integral} of {sum}");
-            waited += integral;
+            let max_wait = u128::from(counters.waits.max().unwrap_or(0));
+            let max_shortfall = max_wait * u128::from(counters.most_queued);
+            assert!(sum - integral <= max_shortfall, "{integral} of {sum}");
+            total_wait += integral;
         }
     });
-    assert!(waited > 0);
+    assert!(total_wait > 0);
 }
 
 /// By hand: one server gets a request every 2 ms and needs 4 ms for each, so it is never idle after
 /// the first arrival. Request k, counted from 0, waits 2k ms. Values of 1,000 B leave at 1 MB/s, in
 /// 1 ms.
 #[test]
-fn waits_grow_at_an_overloaded_server() {
+fn waits_grow_at_overloaded_server() {
     let text = scenario()
         .top_level("start = 'cold'")
         .trials(2)
@@ -142,34 +147,34 @@ fn waits_grow_at_an_overloaded_server() {
             "at = 'here', concurrency = 1, service.read = '4ms', bandwidth = '1MB/s'",
         );
 
-    let found = run(&text.text());
-    let reads_per_trial = found.read("throughput", "rate").n as f64 / 2.0;
+    let result = run(&text.text());
+    let reads_per_trial = result.read("throughput", "rate").n as f64 / 2.0;
     let mean_wait = 0.002 * (reads_per_trial - 1.0) / 2.0;
 
-    let wait = found.site("here", "queue_wait", "mean").value;
+    let wait = result.site("here", "queue_wait", "mean").value;
     assert!(
         (wait / mean_wait - 1.0).abs() < 1e-3,
         "{wait} for {mean_wait}"
     );
-    let latency = found.read("latency", "mean").value;
+    let latency = result.read("latency", "mean").value;
     assert!(
         (latency / (mean_wait + 0.005) - 1.0).abs() < 1e-3,
         "{latency}"
     );
 
     // Demand is twice the capacity, less up to 4 ms at the start and the end.
-    let utilization = found.site("here", "utilization", "rate").value;
+    let utilization = result.site("here", "utilization", "rate").value;
     assert!((1.96..=2.0).contains(&utilization), "{utilization}");
 
     // One value every 4 ms.
-    let egress = found.site("here", "egress", "rate").value;
+    let egress = result.site("here", "egress", "rate").value;
     assert!((egress / 250_000.0 - 1.0).abs() < 0.03, "{egress}");
 }
 
 /// By hand: a write every 2 s, which a server stores within 1.5 s. After 0.3 s it counts as missed
 /// and is checked every 0.2 s, but because it is still in progress it is served only once.
 #[test]
-fn a_hint_is_not_sent_while_the_write_waits() {
+fn hint_is_not_sent_for_in_flight_write() {
     let text = scenario()
         .trials(1)
         .times("0s", "100s")
@@ -184,12 +189,16 @@ fn a_hint_is_not_sent_while_the_write_waits() {
             "at = 'slow', concurrency = 1, service.write = '1500ms'",
         );
 
-    let found = trial(&text.text());
-    let served: u64 = found.stations.iter().map(|tally| tally.waits.count()).sum();
-    assert_eq!(served, ended(&found).iter().sum::<u64>());
+    let result = trial(&text.text());
+    let served: u64 = result
+        .stations
+        .iter()
+        .map(|counters| counters.waits.count())
+        .sum();
+    assert_eq!(served, finished_ops(&result).iter().sum::<u64>());
 }
 
-fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
+fn availability_with_retries(budget: &str, has_outage: bool) -> f64 {
     const OUTAGE: &str = "what.replica-down.at = 'here', start = '10s', for = '3s'";
     let retries = format!("retries = {{ retries = 4, backoff = '10ms'{budget} }}");
     let text = scenario()
@@ -206,16 +215,16 @@ fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
             "site.store",
             "at = 'here', concurrency = 1, service.read = '1ms'",
         );
-    let text = if is_down {
+    let text = if has_outage {
         text.table("fault.outage", OUTAGE)
     } else {
         text
     };
     let rows = rows(&text.text());
-    let at_location = rows
+    let error_row = rows
         .iter()
         .find(|row| row.location().is_some() && row.metric() == metric_named("error_rate"));
-    1.0 - at_location.expect("reads may fail").estimate.value
+    1.0 - error_row.expect("reads may fail").estimate.value
 }
 
 /// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests
@@ -225,7 +234,7 @@ fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
 /// shrinks by 340 a second.
 #[test]
 #[ignore = "slow"]
-fn retries_without_a_budget_sustain_an_overload() {
+fn unbudgeted_retries_sustain_overload() {
     assert!(availability_with_retries("", false) > 0.9999);
     assert!(availability_with_retries("", true) < 0.05);
     assert!(availability_with_retries(", budget = '10%'", true) > 0.9999);
@@ -233,7 +242,7 @@ fn retries_without_a_budget_sustain_an_overload() {
 
 /// A queue that grows without bound stops the run at the limit, and the message names the location.
 #[test]
-fn a_run_away_queue_is_stopped() {
+fn runaway_queue_stops_trial() {
     let text = scenario()
         .trials(1)
         .times("0s", "1h")
@@ -254,15 +263,15 @@ fn a_run_away_queue_is_stopped() {
     let warnings = scenario.warnings();
     assert!(warnings.contains(&warning.to_owned()), "{warnings:?}");
 
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-    let stopped_by = outcomes[0].trials[0].stopped_by.as_deref();
+    let results = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true).unwrap();
+    let stopped_by = results[0].trials[0].stopped_by.as_deref();
     assert_eq!(stopped_by, Some("the servers of FRA"));
 
     // The backlog of a peak might drain, so it is no proof of an overload.
     let text = text.table("peak.sale", "start = '0.1s', for = '0.1s', factor = 2");
     let scenario = load(&text.text());
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
-    let Err(RunError::Overrun(overrun)) = outcomes else {
+    let result = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true);
+    let Err(RunError::Overrun(overrun)) = result else {
         panic!("the run was not stopped")
     };
     assert_eq!(overrun.trial, 0);
@@ -273,7 +282,7 @@ fn a_run_away_queue_is_stopped() {
 /// In one second the server completes nine requests of 0.1 s each; the first one arrived soon after
 /// the start. The others wait when the site fails, and never get a response.
 #[test]
-fn a_site_that_goes_down_loses_its_queue() {
+fn outage_drops_queued_requests() {
     let text = scenario()
         .trials(1)
         .times("1s", "30s")
@@ -302,7 +311,7 @@ fn a_site_that_goes_down_loses_its_queue() {
 
 /// The first write of a key reaches only one replica or none. Anti-entropy still terminates.
 #[test]
-fn anti_entropy_ends_if_no_replica_has_a_write() {
+fn anti_entropy_terminates_after_lost_write() {
     for (replication, fault) in [
         (
             "gossip = { every = '500ms' }",
@@ -327,7 +336,7 @@ fn anti_entropy_ends_if_no_replica_has_a_write() {
             );
 
         let trial = trial(&text.text());
-        let ended: u64 = ended(&trial).iter().sum();
-        assert!(ended > 500, "about 800 began");
+        let finished_count: u64 = finished_ops(&trial).iter().sum();
+        assert!(finished_count > 500, "about 800 began");
     }
 }

@@ -18,12 +18,12 @@ fn scenario(keys: u32, ttl: &str, traffic: &str) -> String {
 }
 
 #[test]
-fn each_key_at_each_location_keeps_its_schedule() {
+fn schedule_is_periodic_per_key_and_location() {
     let text = scenario(7, "5s", "reads = 'every 10s', writes = 'every 25s'");
     let mut starts: BTreeMap<_, Vec<Time>> = BTreeMap::new();
     for record in lab::first_history(&lab::load(&text).cases[0]).records {
-        let series = (record.writes(), record.location, record.key);
-        starts.entry(series).or_default().push(record.begun);
+        let series = (record.is_write(), record.location, record.key);
+        starts.entry(series).or_default().push(record.started_at);
     }
 
     assert_eq!(starts.len(), 2 * 2 * 7);
@@ -63,24 +63,25 @@ fn executions_agree_on_schedules_mixed_with_rates() {
         "reads = 'every 3s', writes = '2/s'",
         "reads = '20/s', writes = 'every 9s'",
     ] {
-        let [direct, general] = [Execution::Direct, Execution::General].map(|execution| {
-            lab::run_by(execution, &scenario(20, "5s", traffic))
-                .read("stale_rate", "rate")
-                .value
-        });
-        assert!(direct > 0.0);
-        assert_eq!(direct, general, "{traffic}");
+        let [partitioned, sequential] =
+            [Execution::Partitioned, Execution::Sequential].map(|execution| {
+                lab::run_with_execution(execution, &scenario(20, "5s", traffic))
+                    .read("stale_rate", "rate")
+                    .value
+            });
+        assert!(partitioned > 0.0);
+        assert_eq!(partitioned, sequential, "{traffic}");
     }
 }
 
 #[test]
-fn a_schedule_follows_the_traffic_factor_and_skips_empty_locations() {
+fn schedule_scales_with_traffic_and_skips_empty_locations() {
     let text = scenario(10, "5s", "reads = 'every 10s'");
     for (setting, rate) in [
         ("traffic=4x", 8.0),
         ("client.devices.at={FRA=1,NRT=0}", 1.0),
     ] {
         let case = &lab::load_with(&text, &[setting.to_owned()]).cases[0];
-        assert_eq!(case.populations[0].reads_per_second(), rate, "{setting}");
+        assert_eq!(case.client_groups[0].reads_per_second(), rate, "{setting}");
     }
 }

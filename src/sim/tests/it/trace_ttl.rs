@@ -20,7 +20,7 @@ enum Expected {
 /// By hand: a miss takes 100 ms and then fills the entry; a hit takes no time. Entries are valid
 /// for 10 s unless a row has a TTL.
 #[test]
-fn entries_expire_by_the_ttl_of_their_row() {
+fn entries_expire_by_row_ttl() {
     use Expected::{Hit, Miss, StaleHit, Write};
 
     let rows = [
@@ -61,52 +61,59 @@ fn entries_expire_by_the_ttl_of_their_row() {
             Miss => (100_000_000, 0),
             Write => continue,
         };
-        assert!(!record.writes(), "{row} is not answered");
-        let took = record.ended().since(record.begun).as_nanos();
-        assert_eq!((took, record.behind()), nanos_and_behind, "{row}");
+        assert!(!record.is_write(), "{row} is not answered");
+        let latency = record.ended_at().since(record.started_at).as_nanos();
+        assert_eq!(
+            (latency, record.versions_behind()),
+            nanos_and_behind,
+            "{row}"
+        );
     }
 }
 
 /// All counts of the first trial, which must have stale reads.
-fn observed(text: &str, trace: &str) -> String {
+fn trial_json(text: &str, trace: &str) -> String {
     let scenario = load_with_file(text, trace);
-    let (observations, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
+    let (result, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
     assert!(stale_reads(&history) > 100);
-    serde_json::to_string(&observations).expect("JSON")
+    serde_json::to_string(&result).expect("JSON")
 }
 
 /// If all rows have the TTL of the cache tiers, only the fingerprint of the trace changes.
 #[test]
-fn rows_with_the_ttl_of_the_namespace_change_nothing() {
+fn redundant_ttl_column_has_no_effect() {
     let tiers = "cache.edge = { ttl = \"7s\", refresh_ahead = \"1s\", write_through = 0.3 }, \
                  cache.upper = { ttl = \"7s\", at = [\"IAD\"] }";
     let text = TTL_WORLD.replace(r#"cache.edge.ttl = "10s""#, tiers);
-    let mut with = "time,key,op,ttl\n".to_owned();
-    let mut without = "time,key,op\n".to_owned();
+    let mut with_ttl = "time,key,op,ttl\n".to_owned();
+    let mut without_ttl = "time,key,op\n".to_owned();
     for row in 0..8_000u32 {
-        let mixed = row.wrapping_mul(2_654_435_761) >> 16;
+        let hash = row.wrapping_mul(2_654_435_761) >> 16;
         let at = f64::from(row) / 80.0;
-        let op = ["get", "get", "get", "get", "get", "get", "set", "incr"][(mixed % 8) as usize];
-        let key = mixed / 8 % 40;
-        with += &format!("{at},k{key},{op},7\n");
-        without += &format!("{at},k{key},{op}\n");
+        let op = ["get", "get", "get", "get", "get", "get", "set", "incr"][(hash % 8) as usize];
+        let key = hash / 8 % 40;
+        with_ttl += &format!("{at},k{key},{op},7\n");
+        without_ttl += &format!("{at},k{key},{op}\n");
     }
 
-    assert_eq!(observed(&text, &with), observed(&text, &without));
-    let shorter = with.replace(",7\n", ",3\n");
-    assert_ne!(observed(&text, &shorter), observed(&text, &without));
+    assert_eq!(
+        trial_json(&text, &with_ttl),
+        trial_json(&text, &without_ttl)
+    );
+    let shorter = with_ttl.replace(",7\n", ",3\n");
+    assert_ne!(trial_json(&text, &shorter), trial_json(&text, &without_ttl));
 }
 
 #[track_caller]
-fn failed(text: &str, trace: &str) -> String {
+fn load_error(text: &str, trace: &str) -> String {
     try_load(text, trace).expect_err("it is invalid")
 }
 
 #[test]
-fn an_invalid_ttl_makes_its_row_invalid() {
-    let failure = failed(TTL_WORLD, NEGATIVE_TTL);
+fn rejects_row_with_invalid_ttl() {
+    let error = load_error(TTL_WORLD, NEGATIVE_TTL);
     assert_text(
-        &failure,
+        &error,
         str![[r#"
 error: `t.csv` has 1 row that cannot be replayed
  --> case.toml:7:65
@@ -123,12 +130,12 @@ error: `t.csv` has 1 row that cannot be replayed
 
 /// A column that the scenario names is rejected, and one that it does not name is ignored.
 #[test]
-fn ttls_without_a_cache_are_reported() {
+fn reports_ttl_column_without_cache() {
     let uncached = TTL_WORLD.replace(r#", cache.edge.ttl = "10s""#, "");
     let mapped = uncached.replace(r#"start = "0""#, r#"columns.ttl = "ttl""#);
-    let failure = failed(&mapped, NEGATIVE_TTL);
+    let error = load_error(&mapped, NEGATIVE_TTL);
     assert_text(
-        &failure,
+        &error,
         str![[r#"
 error: `columns.ttl` needs an edge cache; the namespace has none
  --> case.toml:7:65
@@ -159,9 +166,9 @@ fn ttls_cannot_be_combined_with_hedges() {
         r#"namespace = "kv", trace"#,
         r#"namespace = "kv", hedge.after = "1s", trace"#,
     );
-    let failure = failed(&hedged, &NEGATIVE_TTL.replace("-5", "5"));
+    let error = load_error(&hedged, &NEGATIVE_TTL.replace("-5", "5"));
     assert_text(
-        &failure,
+        &error,
         str![[r#"
 error: `hedge` cannot be combined with a trace that has a `ttl` column
  --> case.toml:7:57

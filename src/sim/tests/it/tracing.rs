@@ -6,10 +6,10 @@ use edgelag_base::{KeyId, NamespaceIx};
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::record_trial;
 use edgelag_test_support::fixtures::tracing::with_outages_and_caches;
-use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
 /// One of the three most popular keys of any namespace.
-fn popular_key(sample: &Sample) -> (NamespaceIx, KeyId) {
+fn popular_key(sample: &GeneratedScenario) -> (NamespaceIx, KeyId) {
     let mut keys = Vec::new();
     for (position, namespace) in sample.case().namespaces.iter().enumerate() {
         for key in 0..namespace.catalog.count().min(3) {
@@ -20,15 +20,15 @@ fn popular_key(sample: &Sample) -> (NamespaceIx, KeyId) {
 }
 
 /// Compares all results of a trial with and without tracing a key. Returns the number of steps.
-fn assert_leaves_no_trace(sample: &Sample) -> usize {
-    let (observations, history) = record_trial(sample.case(), 0).expect("nothing waits");
+fn assert_tracing_is_transparent(sample: &GeneratedScenario) -> usize {
+    let (baseline, history) = record_trial(sample.case(), 0).expect("nothing waits");
     let (namespace, key) = popular_key(sample);
     let traced = trace_trial(sample.case(), 0, namespace, key).expect("nothing waits");
 
-    assert_eq!(observations.fingerprint, traced.observations.fingerprint);
-    assert_eq!(observations.events, traced.observations.events);
+    assert_eq!(baseline.fingerprint, traced.result.fingerprint);
+    assert_eq!(baseline.events, traced.result.events);
     assert!(
-        format!("{observations:?}") == format!("{:?}", traced.observations),
+        format!("{baseline:?}") == format!("{:?}", traced.result),
         "the counts differ"
     );
     assert!(
@@ -47,7 +47,7 @@ fn tracing_changes_nothing_under_any_policy() {
         .sometimes(Feature::LocalCaches, 35);
 
     let mut steps = 0;
-    scenarios.check(120, |sample| steps += assert_leaves_no_trace(sample));
+    scenarios.check(120, |sample| steps += assert_tracing_is_transparent(sample));
     assert!(steps > 10_000, "{steps}");
 }
 
@@ -56,6 +56,7 @@ fn tracing_changes_nothing_under_any_policy() {
 #[ignore = "slow"]
 fn tracing_changes_nothing_in_any_cache() {
     let mut steps = 0;
-    Scenarios::simultaneous_events().check(120, |sample| steps += assert_leaves_no_trace(sample));
+    Scenarios::simultaneous_events()
+        .check(120, |sample| steps += assert_tracing_is_transparent(sample));
     assert!(steps > 10_000, "{steps}");
 }

@@ -48,8 +48,8 @@ fn is_done(record: &Record) -> bool {
     record.status() == Status::Done
 }
 
-fn share(records: &[&Record], is_hit: impl Fn(&Record) -> bool) -> f64 {
-    records.iter().filter(|record| is_hit(record)).count() as f64 / records.len() as f64
+fn fraction(records: &[&Record], predicate: impl Fn(&Record) -> bool) -> f64 {
+    records.iter().filter(|record| predicate(record)).count() as f64 / records.len() as f64
 }
 
 fn history() -> History {
@@ -57,34 +57,38 @@ fn history() -> History {
 }
 
 #[test]
-fn shares_match_the_history() {
-    let found = run(USERS);
+fn not_found_rate_matches_history() {
+    let result = run(USERS);
     let history = history();
     let reads: Vec<&Record> = history
         .records
         .iter()
-        .filter(|record| record.measured && !record.writes() && is_done(record))
+        .filter(|record| record.measured && !record.is_write() && is_done(record))
         .collect();
 
-    let not_found = share(&reads, |record| record.version().is_absent());
-    assert_eq!(found.read("not_found", "rate").value, not_found);
+    let not_found = fraction(&reads, |record| record.version().is_absent());
+    assert_eq!(result.read("not_found", "rate").value, not_found);
     assert!(not_found > 0.1, "{not_found}");
 }
 
 /// A read-back begins exactly one second after the response to a write of the same user.
 #[test]
-fn read_backs_match_the_history() {
-    let found = run(USERS);
+fn read_backs_match_history() {
+    let result = run(USERS);
     let history = history();
-    let after = Duration::from_secs(1);
+    let delay = Duration::from_secs(1);
 
     let case = &load(USERS).cases[0];
-    let is_editor = |record: &Record| case.populations[record.client.population].step.is_some();
+    let is_editor = |record: &Record| {
+        case.client_groups[record.client.client_group]
+            .step
+            .is_some()
+    };
 
     let mut flows = 0;
     let mut stale = 0;
     for write in &history.records {
-        if !write.writes() || !write.measured || !is_editor(write) {
+        if !write.is_write() || !write.measured || !is_editor(write) {
             continue;
         }
         flows += 1;
@@ -93,7 +97,7 @@ fn read_backs_match_the_history() {
             is_done(write)
                 && read.client == write.client
                 && read.key == write.key
-                && read.begun == write.ended() + after
+                && read.started_at == write.ended_at() + delay
         });
         if let Some(read) = read_back.filter(|read| is_done(read)) {
             stale += u32::from(read.version() < write.version());
@@ -101,32 +105,34 @@ fn read_backs_match_the_history() {
     }
 
     let expected = f64::from(stale) / f64::from(flows);
-    assert_eq!(found.missed_own_writes().value, expected);
+    assert_eq!(result.missed_own_writes().value, expected);
     assert!(stale > 100, "{stale}");
-    assert!(found.read("staleness", "max").value >= after.as_secs_f64());
+    assert!(result.read("staleness", "max").value >= delay.as_secs_f64());
 }
 
 #[test]
-fn steps_back_match_the_history() {
+fn monotonic_read_violations_match_history() {
     let history = history();
-    let mut regressed = 0;
-    for (record, violated) in history.records.iter().zip(history.violations()) {
-        if record.measured && is_done(record) && violated.contains(Guarantee::MonotonicReads) {
-            regressed += 1;
+    let mut expected = 0;
+    for (record, violations) in history.records.iter().zip(history.violations()) {
+        if record.measured && is_done(record) && violations.contains(Guarantee::MonotonicReads) {
+            expected += 1;
         }
     }
-    let counted: u64 = run(USERS)
-        .each(|tally| tally.all.sessions.reads.violated[Guarantee::MonotonicReads as usize])
+    let actual: u64 = run(USERS)
+        .per_trial(|counters| {
+            counters.all.sessions.reads.violated[Guarantee::MonotonicReads as usize]
+        })
         .sum();
-    assert_eq!(counted, regressed);
+    assert_eq!(actual, expected);
 }
 
 /// By hand: one replica, and 100 writes in 100 s, each to a key of its own. The disk is lost at
 /// 50 s, after 50 writes. The replica is down for a second and misses one write: 99 commit, and 50
 /// of them are lost.
 #[test]
-fn a_lost_disk_loses_committed_writes() {
-    let found = run(r#"
+fn disk_loss_loses_committed_writes() {
+    let result = run(r#"
         seed = 1
         trials = 2
         start = "cold"
@@ -150,7 +156,7 @@ fn a_lost_disk_loses_committed_writes() {
         start = "50s"
         for = "1s"
         "#);
-    let lost = found.write("lost_writes", "rate");
+    let lost = result.write("lost_writes", "rate");
     assert_eq!(lost.value, 50.0 / 99.0);
     assert_eq!(lost.n, 2 * 99);
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueHint};
 
-use edgelag_cli::Hosts;
+use edgelag_cli::AllowedHosts;
 use edgelag_cli::args::ForceArg;
 
 #[derive(Debug, ClapArgs)]
@@ -17,7 +17,7 @@ pub struct PlayArgs {
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:9200")]
     pub(crate) address: SocketAddr,
     #[command(flatten)]
-    pub(crate) hosts: Hosts,
+    pub(crate) hosts: AllowedHosts,
     /// Open the playground with an example, instead of "Catch the old value"
     #[arg(long, conflicts_with = "playground")]
     pub(crate) only_playground: bool,

@@ -13,15 +13,15 @@ use maud::{Markup, PreEscaped, html};
 const COMPRESSION_LEVEL: Compression = Compression::new(5);
 
 /// An embedded file. Scripts can restore its exact bytes.
-pub(super) fn embedded(name: &str, bytes: &[u8]) -> Markup {
-    let mut packed = Vec::new();
+pub(super) fn embed_file(name: &str, bytes: &[u8]) -> Markup {
+    let mut compressed = Vec::new();
     ZlibEncoder::new(bytes, COMPRESSION_LEVEL)
-        .read_to_end(&mut packed)
+        .read_to_end(&mut compressed)
         .expect("compressing in memory cannot fail");
 
     html! {
         script type="application/octet-stream" data-file=(name) data-length=(bytes.len()) {
-            (PreEscaped(BASE64_STANDARD.encode(packed)))
+            (PreEscaped(BASE64_STANDARD.encode(compressed)))
         }
     }
 }

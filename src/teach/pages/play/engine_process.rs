@@ -21,13 +21,13 @@ use edgelag_cli::{allocated, print_bytes};
 /// The memory of a request, unless the `[limits]` of its scenario allow less.
 const MAX_MEMORY_BYTES: u64 = 2 << 30;
 /// The time of a request.
-const MAX_TIME: Duration = Duration::from_mins(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_mins(10);
 /// How often the server checks whether a response is still needed, and a process its memory.
-const CHECK_INTERVAL: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The parser of scenarios recurses into nested tables.
 const STACK_BYTES: usize = 8 << 20;
 /// The exit code of a process that needs too much memory. No command has it.
-const OUT_OF_MEMORY: i32 = 99;
+const OOM_EXIT_CODE: i32 = 99;
 
 /// Why a request has no response.
 #[derive(Debug, thiserror::Error)]
@@ -47,35 +47,38 @@ pub(super) enum EngineError {
 }
 
 /// Has a new process answer a request. The process has ended when this returns.
-pub(super) fn ask(request: &[u8], is_wanted: impl Fn() -> bool) -> Result<Vec<u8>, EngineError> {
+pub(super) fn run_request(
+    request: &[u8],
+    is_client_waiting: impl Fn() -> bool,
+) -> Result<Vec<u8>, EngineError> {
     // The request may have waited for a free engine.
-    if !is_wanted() {
+    if !is_client_waiting() {
         return Err(EngineError::Abandoned);
     }
 
-    let mut engine = Command::new(this_program()?)
+    let mut child = Command::new(self_exe()?)
         .args(["play", "--answer"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()?;
-    let output = exchange(&mut engine, request, is_wanted);
+    let output = communicate(&mut child, request, is_client_waiting);
     if output.is_err() {
         // It may have ended by itself.
-        let _ = engine.kill();
+        let _ = child.kill();
     }
 
     // `wait` would close the input, which tells the process to give up.
-    let _input = engine.stdin.take();
-    let status = engine.wait()?;
+    let _stdin = child.stdin.take();
+    let status = child.wait()?;
     match status.code() {
-        Some(OUT_OF_MEMORY) => Err(EngineError::TooLarge),
+        Some(OOM_EXIT_CODE) => Err(EngineError::TooLarge),
         _ if status.success() || output.is_err() => output,
         _ => Err(EngineError::Crashed),
     }
 }
 
 /// The path that starts this program again.
-fn this_program() -> io::Result<PathBuf> {
+fn self_exe() -> io::Result<PathBuf> {
     if cfg!(target_os = "linux") {
         // The link leads to the running program even after an update has replaced its file. The
         // text of the link, which `current_exe` returns, then leads nowhere.
@@ -85,64 +88,66 @@ fn this_program() -> io::Result<PathBuf> {
 }
 
 /// Sends the request, and waits until the process closes its output.
-fn exchange(
-    engine: &mut Child,
+fn communicate(
+    child: &mut Child,
     request: &[u8],
-    is_wanted: impl Fn() -> bool,
+    is_client_waiting: impl Fn() -> bool,
 ) -> Result<Vec<u8>, EngineError> {
-    let input = engine.stdin.as_mut().expect("it is a pipe");
-    input.write_all(&(request.len() as u64).to_le_bytes())?;
-    input.write_all(request)?;
+    let stdin = child.stdin.as_mut().expect("it is a pipe");
+    stdin.write_all(&(request.len() as u64).to_le_bytes())?;
+    stdin.write_all(request)?;
 
-    let mut output = engine.stdout.take().expect("it is a pipe");
+    let mut stdout = child.stdout.take().expect("it is a pipe");
     let (sender, receiver) = mpsc::channel();
     thread::Builder::new().spawn(move || {
-        let mut answer = Vec::new();
-        let result = output.read_to_end(&mut answer).map(|_| answer);
+        let mut response = Vec::new();
+        let result = stdout.read_to_end(&mut response).map(|_| response);
         // Nobody receives the rest of an abandoned response.
         let _ = sender.send(result);
     })?;
 
-    let mut waited = Duration::ZERO;
-    while waited < MAX_TIME {
-        match receiver.recv_timeout(CHECK_INTERVAL) {
-            Ok(answer) => return Ok(answer?),
+    let mut elapsed = Duration::ZERO;
+    while elapsed < REQUEST_TIMEOUT {
+        match receiver.recv_timeout(POLL_INTERVAL) {
+            Ok(response) => return Ok(response?),
             Err(RecvTimeoutError::Disconnected) => return Err(EngineError::Crashed),
-            Err(RecvTimeoutError::Timeout) if !is_wanted() => return Err(EngineError::Abandoned),
-            Err(RecvTimeoutError::Timeout) => waited += CHECK_INTERVAL,
+            Err(RecvTimeoutError::Timeout) if !is_client_waiting() => {
+                return Err(EngineError::Abandoned);
+            }
+            Err(RecvTimeoutError::Timeout) => elapsed += POLL_INTERVAL,
         }
     }
     Err(EngineError::TooSlow)
 }
 
 /// `play --answer`: answers the request on standard input.
-pub(super) fn answer_standard_input() -> Result<ExitCode, CliError> {
+pub(super) fn handle_stdin_request() -> Result<ExitCode, CliError> {
     static MEMORY_LIMIT: AtomicU64 = AtomicU64::new(MAX_MEMORY_BYTES);
 
     let request = read_request().map_err(|error| CliError::io("reading the request", &error))?;
 
-    start_thread(|| {
+    spawn_thread(|| {
         let _ = io::copy(&mut io::stdin(), &mut io::sink());
         process::exit(1);
     })?;
-    start_thread(|| {
+    spawn_thread(|| {
         while allocated() as u64 <= MEMORY_LIMIT.load(Ordering::Relaxed) {
-            thread::sleep(CHECK_INTERVAL);
+            thread::sleep(POLL_INTERVAL);
         }
-        process::exit(OUT_OF_MEMORY);
+        process::exit(OOM_EXIT_CODE);
     })?;
-    let engine = start_thread(move || {
+    let engine = spawn_thread(move || {
         if let Some(limit) = crate::playground::memory_limit(&request) {
             MEMORY_LIMIT.fetch_min(limit.as_u64(), Ordering::Relaxed);
         }
-        crate::playground::answer(&request)
+        crate::playground::handle_request(&request)
     })?;
 
     // A panic has printed its message.
-    let Ok(answer) = engine.join() else {
+    let Ok(response) = engine.join() else {
         return Ok(ExitCode::FAILURE);
     };
-    print_bytes(&answer)?;
+    print_bytes(&response)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -158,7 +163,7 @@ fn read_request() -> io::Result<Vec<u8>> {
     Ok(request)
 }
 
-fn start_thread<T: Send + 'static>(
+fn spawn_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<thread::JoinHandle<T>, CliError> {
     thread::Builder::new()

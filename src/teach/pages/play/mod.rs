@@ -20,19 +20,19 @@ use edgelag_base::SourceFile;
 use edgelag_cli::failure::CliError;
 use edgelag_cli::input;
 use edgelag_cli::output::{display_path, print_message};
-use edgelag_cli::source::Source;
+use edgelag_cli::source::ScenarioSource;
 use edgelag_scenario::text::escape;
 
-use crate::pages::catch;
 use crate::pages::engine::Engine;
+use crate::pages::game;
 use crate::playground::ScenarioText;
 use server::Pages;
 
 /// Maximum size of a file that the page contains.
-const INPUT_BYTES: u64 = 16 << 20;
+const MAX_INPUT_BYTES: u64 = 16 << 20;
 
 /// Maximum size of the engine for browsers; it has about 5 MB.
-const ENGINE_BYTES: u64 = 64 << 20;
+const MAX_ENGINE_BYTES: u64 = 64 << 20;
 
 /// Writes the page, or serves it until a signal arrives.
 ///
@@ -41,41 +41,45 @@ const ENGINE_BYTES: u64 = 64 << 20;
 /// cannot be written or served.
 pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     if args.answer {
-        return engine_process::answer_standard_input();
+        return engine_process::handle_stdin_request();
     }
 
-    let source = args.scenario.as_deref().map(Source::read).transpose()?;
-    let start = source.as_ref().map(with_inputs);
-    let packed = args.engine.as_deref().map(read_engine).transpose()?;
-    let packed = packed.as_deref().map(Engine::Packed);
-    let starts_with_playground = start.is_some() || args.only_playground;
+    let source = args
+        .scenario
+        .as_deref()
+        .map(ScenarioSource::read)
+        .transpose()?;
+    let initial_scenario = source.as_ref().map(bundle_inputs);
+    let wasm = args.engine.as_deref().map(read_engine).transpose()?;
+    let wasm_engine = wasm.as_deref().map(Engine::Wasm);
+    let starts_with_playground = initial_scenario.is_some() || args.only_playground;
 
     let Some(out) = args.force.claim_if_given(args.out.as_deref())? else {
-        let engine = packed.unwrap_or(Engine::Server);
+        let engine = wasm_engine.unwrap_or(Engine::Server);
         let game_url = (!starts_with_playground).then_some("./");
-        let playground = page::page(start.as_ref(), game_url, engine);
-        let first = if starts_with_playground {
+        let playground = page::render(initial_scenario.as_ref(), game_url, engine);
+        let index = if starts_with_playground {
             playground.clone()
         } else {
-            catch::page(Some(server::PLAYGROUND), Some(engine))
+            game::render(Some(server::PLAYGROUND_PATH), Some(engine))
         };
 
         let pages = Pages {
-            first: first.into(),
+            index: index.into(),
             playground: playground.into(),
         };
         return server::serve(args.address, args.hosts.clone(), pages);
     };
 
     let page = if starts_with_playground {
-        let Some(engine) = packed else {
+        let Some(engine) = wasm_engine else {
             return Err(CliError::user(
                 "writing the playground to a file requires --engine",
             ));
         };
-        page::page(start.as_ref(), None, engine)
+        page::render(initial_scenario.as_ref(), None, engine)
     } else {
-        catch::page(args.playground.as_deref(), packed)
+        game::render(args.playground.as_deref(), wasm_engine)
     };
     out.write(&page)?;
 
@@ -87,7 +91,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
 /// Reads the engine for browsers and packs it.
 fn read_engine(path: &Path) -> Result<Vec<u8>, CliError> {
     let name = display_path(path);
-    let engine = input::read(path, ENGINE_BYTES)
+    let engine = input::read(path, MAX_ENGINE_BYTES)
         .map_err(|error| CliError::user(format!("cannot read {name}: {error}")))?;
     if !engine.starts_with(b"\0asm") {
         return Err(CliError::user(format!(
@@ -105,18 +109,18 @@ fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
 }
 
 /// The scenario with the files that it names. Each is announced, because the page may be published.
-fn with_inputs(source: &Source) -> ScenarioText {
+fn bundle_inputs(source: &ScenarioSource) -> ScenarioText {
     let mut inputs = BTreeMap::new();
-    for (name, file) in source.named_files() {
-        let shown = escape(&name);
+    for (name, file) in source.referenced_files() {
+        let display_name = escape(&name);
         match read_input(&file) {
             Ok(text) => {
-                print_message(&format!("note: the page contains {shown}"));
+                print_message(&format!("note: the page contains {display_name}"));
                 inputs.insert(name, text);
             }
             Err(error) => {
                 print_message(&format!(
-                    "warning: the page does not contain {shown}: {error}"
+                    "warning: the page does not contain {display_name}: {error}"
                 ));
             }
         }
@@ -133,7 +137,7 @@ fn with_inputs(source: &Source) -> ScenarioText {
 /// Why the page cannot contain a file.
 #[derive(Debug, thiserror::Error)]
 enum InputError {
-    #[error("it exceeds {} MiB", INPUT_BYTES >> 20)]
+    #[error("it exceeds {} MiB", MAX_INPUT_BYTES >> 20)]
     TooLarge,
     #[error("it is not UTF-8 text")]
     NotText,
@@ -142,6 +146,8 @@ enum InputError {
 }
 
 fn read_input(file: &SourceFile) -> Result<String, InputError> {
-    let bytes = file.read_up_to(INPUT_BYTES)?.ok_or(InputError::TooLarge)?;
+    let bytes = file
+        .read_up_to(MAX_INPUT_BYTES)?
+        .ok_or(InputError::TooLarge)?;
     String::from_utf8(bytes).map_err(|_| InputError::NotText)
 }

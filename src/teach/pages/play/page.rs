@@ -7,8 +7,8 @@ use edgelag_report::charts::LAND;
 use edgelag_report::{Excerpt, THEME, csp_hash, head};
 use edgelag_scenario::SCHEMA;
 
-use super::embedded::embedded;
-use crate::pages::engine::{Engine, data};
+use super::embedded::embed_file;
+use crate::pages::engine::{Engine, data_block};
 use crate::pages::script;
 use crate::playground::{ScenarioText, library};
 
@@ -23,14 +23,18 @@ const STYLE: &str = concat!(
 );
 
 /// The page. It opens with the scenario `start`, or else with the builder's own.
-pub(super) fn page(start: Option<&ScenarioText>, game_url: Option<&str>, engine: Engine) -> String {
-    let script = script::link("play/main.js");
+pub(super) fn render(
+    initial_scenario: Option<&ScenarioText>,
+    game_url: Option<&str>,
+    engine: Engine,
+) -> String {
+    let script = script::bundle("play/main.js");
     let style = [THEME, &Excerpt::style_sheet(), STYLE].concat();
 
-    let (compiled, sources) = engine.permissions();
+    let (wasm_source, engine_directive) = engine.csp_additions();
     let policy = format!(
-        "default-src 'none'; script-src {} {compiled}; style-src {}; img-src data: blob:; \
-         {sources} base-uri 'none'; form-action 'none'",
+        "default-src 'none'; script-src {} {wasm_source}; style-src {}; img-src data: blob:; \
+         {engine_directive} base-uri 'none'; form-action 'none'",
         csp_hash(&script),
         csp_hash(&style),
     );
@@ -42,11 +46,11 @@ pub(super) fn page(start: Option<&ScenarioText>, game_url: Option<&str>, engine:
             body {
                 (body(game_url))
                 // Without `<`, no scenario can end the element.
-                (data("start", &json(&start).replace('<', "\\u003c")))
-                (embedded("library.json", json(&library()).as_bytes()))
-                (embedded("schema.json", SCHEMA.as_bytes()))
+                (data_block("start", &json(&initial_scenario).replace('<', "\\u003c")))
+                (embed_file("library.json", json(&library()).as_bytes()))
+                (embed_file("schema.json", SCHEMA.as_bytes()))
                 (engine.elements())
-                (data("land-outline", LAND))
+                (data_block("land-outline", LAND))
                 script type="module" { (PreEscaped(script)) }
             }
         }

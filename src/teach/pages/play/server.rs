@@ -17,7 +17,7 @@ use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::{TcpListener, TcpStream};
 
-use edgelag_cli::Hosts;
+use edgelag_cli::AllowedHosts;
 use edgelag_cli::failure::CliError;
 use edgelag_cli::output::{print_document, print_message};
 use edgelag_cli::signals::Signals;
@@ -25,62 +25,69 @@ use edgelag_cli::signals::Signals;
 use super::engine_process::{self, EngineError};
 
 /// How often the server checks whether a signal has arrived.
-const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Maximum time for the head of a request, and for the next request of a connection.
-const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// Requests answered at the same time. A page asks for a check, a run, a comparison and a playback.
-const ENGINES: usize = 4;
+const MAX_ENGINES: usize = 4;
 /// Maximum size of a request: a scenario with the files that it names.
-const REQUEST_BYTES: usize = 64 << 20;
+const MAX_REQUEST_BYTES: usize = 64 << 20;
 
 const HTML: &str = "text/html; charset=utf-8";
 const JSON: &str = "application/json";
 const TEXT: &str = "text/plain";
 
 /// The address of the playground, relative to the first page.
-pub(super) const PLAYGROUND: &str = "playground";
+pub(super) const PLAYGROUND_PATH: &str = "playground";
 
 /// The documents of the server, in HTML.
 pub(super) struct Pages {
     /// What the printed address shows: the game, or the playground.
-    pub(super) first: Bytes,
+    pub(super) index: Bytes,
     pub(super) playground: Bytes,
 }
 
 impl Pages {
-    fn at(&self, path: &str) -> Option<&Bytes> {
+    fn get(&self, path: &str) -> Option<&Bytes> {
         match path.strip_prefix('/')? {
-            "" => Some(&self.first),
-            PLAYGROUND => Some(&self.playground),
+            "" => Some(&self.index),
+            PLAYGROUND_PATH => Some(&self.playground),
             _ => None,
         }
     }
 }
 
 /// What the server needs to answer.
-struct Served {
+struct ServerState {
     pages: Pages,
-    hosts: Hosts,
+    hosts: AllowedHosts,
 }
 
 /// Serves the pages until a signal arrives.
-pub(super) fn serve(address: SocketAddr, hosts: Hosts, pages: Pages) -> Result<ExitCode, CliError> {
+pub(super) fn serve(
+    address: SocketAddr,
+    hosts: AllowedHosts,
+    pages: Pages,
+) -> Result<ExitCode, CliError> {
     let signals = Signals::listen()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
-        .max_blocking_threads(ENGINES)
+        .max_blocking_threads(MAX_ENGINES)
         .enable_all()
         .build()
         .map_err(|error| CliError::io("starting the server", &error))?;
 
-    let outcome = runtime.block_on(async {
+    let result = runtime.block_on(async {
         let listener = listen(address).await?;
-        tokio::spawn(accept(listener, Arc::new(Served { pages, hosts })));
-        Ok(wait_for(&signals).await)
+        tokio::spawn(accept_loop(
+            listener,
+            Arc::new(ServerState { pages, hosts }),
+        ));
+        Ok(wait_for_signal(&signals).await)
     });
 
     // Engines that still work end with this process.
     runtime.shutdown_background();
-    outcome
+    result
 }
 
 /// Opens the port, and prints the address for the browser.
@@ -98,44 +105,44 @@ async fn listen(address: SocketAddr) -> Result<TcpListener, CliError> {
     Ok(listener)
 }
 
-async fn wait_for(signals: &Signals) -> ExitCode {
+async fn wait_for_signal(signals: &Signals) -> ExitCode {
     loop {
         if let Some(code) = signals.exit_code() {
             return ExitCode::from(code);
         }
-        tokio::time::sleep(CHECK_INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-async fn accept(listener: TcpListener, served: Arc<Served>) {
+async fn accept_loop(listener: TcpListener, state: Arc<ServerState>) {
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
-                tokio::spawn(serve_connection(stream, Arc::clone(&served)));
+                tokio::spawn(serve_connection(stream, Arc::clone(&state)));
             }
             // The process has too many open files, or the client has gone.
-            Err(_) => tokio::time::sleep(CHECK_INTERVAL).await,
+            Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
         }
     }
 }
 
-async fn serve_connection(stream: TcpStream, served: Arc<Served>) {
-    let service = service_fn(async |request| Ok::<_, Infallible>(answer(request, &served).await));
+async fn serve_connection(stream: TcpStream, state: Arc<ServerState>) {
+    let service = service_fn(async |request| Ok::<_, Infallible>(route(request, &state).await));
     let mut server = http1::Builder::new();
     server
         .timer(TokioTimer::new())
-        .header_read_timeout(HEAD_TIMEOUT);
+        .header_read_timeout(HEADER_TIMEOUT);
 
     // A connection that ends with an error has no client to report it to.
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
 
 /// The pages at `/` and `/playground`, and engine responses at `/answer`.
-async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<Bytes>> {
-    let page = served.pages.at(request.uri().path());
+async fn route(request: Request<Incoming>, state: &ServerState) -> Response<Full<Bytes>> {
+    let page = state.pages.get(request.uri().path());
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
-    if let Err(refusal) = served.hosts.check(header, page.is_some()) {
-        return response(StatusCode::FORBIDDEN, TEXT, refusal);
+    if let Err(reason) = state.hosts.check(header, page.is_some()) {
+        return response(StatusCode::FORBIDDEN, TEXT, reason);
     }
 
     if request.method() == Method::GET
@@ -143,17 +150,17 @@ async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<By
     {
         return response(StatusCode::OK, HTML, page.clone());
     }
-    if !is_for_engine(&request) {
+    if !is_engine_request(&request) {
         return response(StatusCode::NOT_FOUND, TEXT, "not found\n");
     }
 
-    match Limited::new(request, REQUEST_BYTES).collect().await {
-        Ok(body) => response(StatusCode::OK, JSON, ask(body.to_bytes()).await),
+    match Limited::new(request, MAX_REQUEST_BYTES).collect().await {
+        Ok(body) => response(StatusCode::OK, JSON, query_engine(body.to_bytes()).await),
         Err(_) => response(StatusCode::PAYLOAD_TOO_LARGE, TEXT, "too large\n"),
     }
 }
 
-fn is_for_engine(request: &Request<Incoming>) -> bool {
+fn is_engine_request(request: &Request<Incoming>) -> bool {
     // Browsers let pages of other sites send requests, but not with this type.
     let media_type = request.headers().get(CONTENT_TYPE);
     let is_json = media_type.is_some_and(|media_type| media_type == JSON);
@@ -177,22 +184,22 @@ fn response(
 
 /// The engine's response. If the page no longer waits for it, this future is dropped, which
 /// stops the engine.
-async fn ask(request: Bytes) -> Bytes {
-    struct Wanted(Arc<AtomicBool>);
-    impl Drop for Wanted {
+async fn query_engine(request: Bytes) -> Bytes {
+    struct CancelOnDrop(Arc<AtomicBool>);
+    impl Drop for CancelOnDrop {
         fn drop(&mut self) {
             self.0.store(false, Ordering::Relaxed);
         }
     }
 
-    let wanted = Wanted(Arc::new(AtomicBool::new(true)));
-    let is_wanted = Arc::clone(&wanted.0);
+    let guard = CancelOnDrop(Arc::new(AtomicBool::new(true)));
+    let is_client_waiting = Arc::clone(&guard.0);
 
     let engine = tokio::task::spawn_blocking(move || {
-        engine_process::ask(&request, || is_wanted.load(Ordering::Relaxed))
+        engine_process::run_request(&request, || is_client_waiting.load(Ordering::Relaxed))
     });
     match engine.await.unwrap_or(Err(EngineError::Crashed)) {
-        Ok(answer) => answer.into(),
-        Err(error) => crate::playground::failure(&error).into(),
+        Ok(body) => body.into(),
+        Err(error) => crate::playground::error_response(&error).into(),
     }
 }

@@ -5,12 +5,12 @@ use std::mem::discriminant;
 use itertools::Itertools;
 use serde::Serialize;
 
-use edgelag_model::case::{Adjustable, Case};
+use edgelag_model::case::{AdjustableSetting, Case};
 use edgelag_model::topology::{Location, find_location};
 use edgelag_scenario::presets;
 
 use super::cities;
-use super::design::{Design, Fault, Policy, is_purged};
+use super::design::{Design, Fault, Policy, has_purge};
 use super::field::{Field, display};
 use super::slo::Slo;
 use crate::playground::error::RequestError;
@@ -18,7 +18,7 @@ use crate::playground::error::RequestError;
 /// Where the replicas go when a policy replaces a preset.
 const DEFAULT_REPLICAS: [&str; 3] = ["IAD", "FRA", "SIN"];
 
-const IN_THE_FILE: &str = "Edit the scenario file to change this.";
+const EDIT_FILE_HINT: &str = "Edit the scenario file to change this.";
 
 /// A setting, as `pages/play/controls.js` shows it.
 #[derive(Debug, Serialize)]
@@ -101,7 +101,7 @@ impl Control {
     }
 
     /// Returns the field that this button solves for.
-    pub(super) fn unknown(&self) -> Option<Field> {
+    pub(super) fn solve_target(&self) -> Option<Field> {
         match self.input {
             Input::Solve { field } => Some(field),
             _ => None,
@@ -110,27 +110,27 @@ impl Control {
 
     /// Returns the design after clicking the choice with this label, or entering this text.
     pub(super) fn choose(&self, choice: &str, design: &Design) -> Result<Design, RequestError> {
-        let impossible = |reason: &str| RequestError::Impossible(reason.to_owned());
+        let reject = |reason: &str| RequestError::Impossible(reason.to_owned());
         if let Some(reason) = self.disabled {
-            return Err(impossible(reason));
+            return Err(reject(reason));
         }
 
         match &self.input {
             Input::Radio { choices } | Input::Checkbox { choices } | Input::Select { choices } => {
-                let found = choices.iter().find(|it| it.label == choice);
-                let found =
-                    found.ok_or_else(|| impossible("That choice is not available here."))?;
-                found.outcome.clone().map_err(impossible)
+                let selection = choices.iter().find(|option| option.label == choice);
+                let selection =
+                    selection.ok_or_else(|| reject("That choice is not available here."))?;
+                selection.outcome.clone().map_err(reject)
             }
             Input::Text { target, .. } => {
                 let (mut design, text) = (design.clone(), choice.trim());
                 match *target {
-                    Target::Field(field) => design.enter(field, text),
+                    Target::Field(field) => design.set_field(field, text),
                     Target::SloLimit => design.slo = design.slo.map(|slo| slo.with_limit(text)),
                 }
                 Ok(design)
             }
-            Input::Solve { .. } => Err(impossible("This button has no choices.")),
+            Input::Solve { .. } => Err(reject("This button has no choices.")),
         }
     }
 }
@@ -138,13 +138,13 @@ impl Control {
 impl Choice {
     /// It is selected if it would change nothing.
     fn new(label: &str, design: &Design, change: impl FnOnce(&mut Design)) -> Choice {
-        let mut changed = design.clone();
-        change(&mut changed);
+        let mut new_design = design.clone();
+        change(&mut new_design);
         Choice {
             label: label.to_owned(),
             hint: None,
-            is_selected: changed == *design,
-            outcome: Ok(changed),
+            is_selected: new_design == *design,
+            outcome: Ok(new_design),
         }
     }
 }
@@ -156,11 +156,11 @@ fn replicas(design: &Design, case: &Case) -> Control {
         case.locations
             .iter()
             .any(Location::is_node)
-            .then_some(IN_THE_FILE)
+            .then_some(EDIT_FILE_HINT)
     };
 
-    let input = toggles(case, &design.replicas, |it| {
-        design.clone().with_replicas(it)
+    let input = location_checkboxes(case, &design.replicas, |locations| {
+        design.clone().with_replicas(locations)
     });
     Control {
         label: "Replicas",
@@ -170,42 +170,50 @@ fn replicas(design: &Design, case: &Case) -> Control {
 }
 
 fn clients(design: &Design, case: &Case) -> Control {
-    let input = toggles(case, design.clients.as_deref().unwrap_or_default(), |it| {
-        let mut changed = design.clone();
-        changed.clients = Some(it);
-        changed
-    });
+    let input = location_checkboxes(
+        case,
+        design.clients.as_deref().unwrap_or_default(),
+        |locations| {
+            let mut new_design = design.clone();
+            new_design.clients = Some(locations);
+            new_design
+        },
+    );
     Control {
         label: "Clients",
         input,
-        disabled: design.clients.is_none().then_some(IN_THE_FILE),
+        disabled: design.clients.is_none().then_some(EDIT_FILE_HINT),
     }
 }
 
 /// A checkbox for each of the builder's cities, and for any other selected location.
-fn toggles(case: &Case, selected: &[String], apply: impl Fn(Vec<String>) -> Design) -> Input {
-    let cities = cities().into_iter().map(|it| (it.name, it.label));
-    let others = selected.iter().map(|it| (it.clone(), it.clone()));
+fn location_checkboxes(
+    case: &Case,
+    selected: &[String],
+    apply: impl Fn(Vec<String>) -> Design,
+) -> Input {
+    let cities = cities().into_iter().map(|city| (city.name, city.label));
+    let others = selected.iter().map(|name| (name.clone(), name.clone()));
 
     let mut choices = Vec::new();
     for (name, fallback) in cities.chain(others).unique_by(|(name, _)| name.clone()) {
         let is_selected = selected.contains(&name);
-        let mut toggled = selected
+        let mut new_selection = selected
             .iter()
-            .filter(|&it| *it != name)
+            .filter(|&other| *other != name)
             .cloned()
             .collect_vec();
-        toggled.extend((!is_selected).then(|| name.clone()));
+        new_selection.extend((!is_selected).then(|| name.clone()));
 
-        let known = case.locations.iter().find(|it| it.name == name);
+        let location = case.locations.iter().find(|location| location.name == name);
         choices.push(Choice {
-            label: known.map_or(fallback, |it| it.label.clone()),
+            label: location.map_or(fallback, |location| location.label.clone()),
             hint: None,
             is_selected,
-            outcome: if toggled.is_empty() {
+            outcome: if new_selection.is_empty() {
                 Err("Add another location before you remove the last one.")
             } else {
-                Ok(apply(toggled))
+                Ok(apply(new_selection))
             },
         });
     }
@@ -222,7 +230,7 @@ fn policies(design: &Design) -> Control {
         Policy::Primary { at } | Policy::Consensus { leader: at } => at.clone(),
         _ => replicas[0].clone(),
     };
-    let all = [
+    let options = [
         (
             "Primary",
             "Asynchronous read replicas",
@@ -245,12 +253,12 @@ fn policies(design: &Design) -> Control {
         ),
     ];
 
-    let choices = all.map(|(label, hint, policy)| Choice {
+    let choices = options.map(|(label, hint, policy)| Choice {
         hint: Some(hint),
-        ..Choice::new(label, design, |it| {
-            if discriminant(&it.policy) != discriminant(&policy) {
-                it.policy = policy;
-                it.replicas.clone_from(&replicas);
+        ..Choice::new(label, design, |new| {
+            if discriminant(&new.policy) != discriminant(&policy) {
+                new.policy = policy;
+                new.replicas.clone_from(&replicas);
             }
         })
     });
@@ -263,45 +271,49 @@ fn policies(design: &Design) -> Control {
 }
 
 fn policy_settings(design: &Design, case: &Case) -> Vec<Control> {
-    let choice = |label: &str, policy| Choice::new(label, design, |it| it.policy = policy);
-    let leaders = |label, policy: fn(String) -> Policy| {
+    let choice = |label: &str, policy| Choice::new(label, design, |new| new.policy = policy);
+    let leader_control = |label, policy: fn(String) -> Policy| {
         let replicas = design
             .replicas
             .iter()
-            .filter_map(|it| find_location(&case.locations, it));
+            .filter_map(|name| find_location(&case.locations, name));
         let locations = replicas.map(|at| &case.locations[at]);
         let choices = locations
-            .map(|it| choice(&it.label, policy(it.name.clone())))
+            .map(|location| choice(&location.label, policy(location.name.clone())))
             .collect();
         Control::new(label, Input::Select { choices })
     };
     let namespace = &case.namespaces[0];
-    let sizes = |label, policy: &dyn Fn(u16) -> Policy| {
-        let all = 1..=namespace.policy.copies_per_key(&namespace.placement);
-        let choices = all
+    let quorum_control = |label, policy: &dyn Fn(u16) -> Policy| {
+        let quorum_sizes = 1..=namespace.policy.copies_per_key(&namespace.placement);
+        let choices = quorum_sizes
             .map(|size| choice(&size.to_string(), policy(size)))
             .collect();
         Control::new(label, Input::Radio { choices })
     };
 
     match design.policy {
-        Policy::Primary { .. } => vec![leaders("Primary location", |at| Policy::Primary { at })],
-        Policy::Consensus { .. } => vec![leaders("Initial leader", |leader| Policy::Consensus {
-            leader,
+        Policy::Primary { .. } => vec![leader_control("Primary location", |at| Policy::Primary {
+            at,
+        })],
+        Policy::Consensus { .. } => vec![leader_control("Initial leader", |leader| {
+            Policy::Consensus { leader }
         })],
         Policy::Quorum { r, w } => vec![
-            sizes("Read quorum (R)", &|r| Policy::Quorum { r, w }),
-            sizes("Write quorum (W)", &|w| Policy::Quorum { r, w }),
+            quorum_control("Read quorum (R)", &|r| Policy::Quorum { r, w }),
+            quorum_control("Write quorum (W)", &|w| Policy::Quorum { r, w }),
         ],
         Policy::MultiPrimary | Policy::Preset(_) | Policy::Other => Vec::new(),
     }
 }
 
 fn preset_list(design: &Design) -> Control {
-    let sorted = presets().iter().sorted_by_key(|it| it.title.to_lowercase());
-    let choices = sorted.map(|preset| {
-        Choice::new(preset.title, design, |it| {
-            it.policy = Policy::Preset(preset.name);
+    let sorted_presets = presets()
+        .iter()
+        .sorted_by_key(|preset| preset.title.to_lowercase());
+    let choices = sorted_presets.map(|preset| {
+        Choice::new(preset.title, design, |new| {
+            new.policy = Policy::Preset(preset.name);
         })
     });
     Control::new(
@@ -317,7 +329,7 @@ pub(super) fn is_hosted(case: &Case) -> bool {
     case.namespaces[0].adjustable().is_some()
 }
 
-fn allows(case: &Case, setting: Adjustable) -> bool {
+fn allows(case: &Case, setting: AdjustableSetting) -> bool {
     let adjustable = case.namespaces[0].adjustable();
     adjustable.is_none_or(|settings| settings.contains(&setting))
 }
@@ -342,13 +354,13 @@ fn text_box(field: Field, design: &Design, case: &Case) -> Control {
 fn cache(design: &Design, case: &Case) -> Vec<Control> {
     let namespace = &case.namespaces[0];
     let mut controls = Vec::new();
-    if allows(case, Adjustable::Ttl) {
+    if allows(case, AdjustableSetting::Ttl) {
         controls.push(text_box(Field::Ttl, design, case));
     }
 
-    if namespace.edge.is_some() && allows(case, Adjustable::Purge) {
+    if namespace.edge.is_some() && allows(case, AdjustableSetting::Purge) {
         let choice = |label, purges| Choice {
-            is_selected: purges == is_purged(namespace),
+            is_selected: purges == has_purge(namespace),
             ..Choice::new(label, design, |new| new.purges = Some(purges))
         };
         let choices = vec![choice("Off", false), choice("On", true)];
@@ -362,16 +374,16 @@ fn capacity(design: &Design, case: &Case) -> Vec<Control> {
         return Vec::new();
     }
 
-    let dependent = |field, needed, reason| Control {
-        disabled: (!design.effective.contains_key(&needed)).then_some(reason),
+    let dependent_box = |field, prerequisite, reason| Control {
+        disabled: (!design.effective.contains_key(&prerequisite)).then_some(reason),
         ..text_box(field, design, case)
     };
     let mut controls = vec![
         text_box(Field::Service, design, case),
-        dependent(Field::Concurrency, Field::Service, "needs a service time"),
+        dependent_box(Field::Concurrency, Field::Service, "needs a service time"),
     ];
     if design.is_shardable {
-        controls.push(dependent(
+        controls.push(dependent_box(
             Field::Machines,
             Field::Concurrency,
             "needs concurrency",
@@ -393,7 +405,7 @@ fn slo(design: &Design, case: &Case) -> Vec<Control> {
     let mut controls = vec![Control {
         label: "SLO",
         input: Input::Select { choices },
-        disabled: has_other_thresholds.then_some(IN_THE_FILE),
+        disabled: has_other_thresholds.then_some(EDIT_FILE_HINT),
     }];
     if let Some(slo) = &design.slo {
         let input = Input::Text {
@@ -410,7 +422,7 @@ fn solve_buttons(design: &Design, case: &Case) -> Vec<Control> {
     let button = |label, field| Control::new(label, Input::Solve { field });
 
     let mut buttons = Vec::new();
-    if allows(case, Adjustable::Ttl) {
+    if allows(case, AdjustableSetting::Ttl) {
         buttons.push(button("Find the longest TTL", Field::Ttl));
     }
     let has_queues = design.effective.contains_key(&Field::Concurrency);
@@ -421,10 +433,10 @@ fn solve_buttons(design: &Design, case: &Case) -> Vec<Control> {
 }
 
 fn faults(design: &Design, case: &Case) -> Control {
-    let mut choices = vec![Choice::new("None", design, |it| it.fault = None)];
+    let mut choices = vec![Choice::new("None", design, |new| new.fault = None)];
     for fault in Fault::all(case) {
-        choices.push(Choice::new(&fault.label, design, |it| {
-            it.fault = Some(fault.clone());
+        choices.push(Choice::new(&fault.label, design, |new| {
+            new.fault = Some(fault.clone());
         }));
     }
 
@@ -432,6 +444,6 @@ fn faults(design: &Design, case: &Case) -> Control {
     Control {
         label: "Fault",
         input: Input::Select { choices },
-        disabled: has_other_faults.then_some(IN_THE_FILE),
+        disabled: has_other_faults.then_some(EDIT_FILE_HINT),
     }
 }

@@ -8,7 +8,7 @@ use toml::{Table, Value};
 use edgelag_base::LocationIx;
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::replication::PolicyKind;
-use edgelag_model::topology::{self, continent_of};
+use edgelag_model::topology::{self, continent_for};
 use edgelag_scenario::{Scenario, quoted};
 
 use super::edit::Settings;
@@ -73,19 +73,22 @@ pub(super) struct Fault {
 
 impl Design {
     /// `None` unless the scenario has one case, and its own text has the only namespace and clients.
-    pub(super) fn read(scenario: &Scenario, text: &str) -> Option<Design> {
+    pub(super) fn from_scenario(scenario: &Scenario, text: &str) -> Option<Design> {
         let case = scenario.cases.iter().exactly_one().ok()?;
         let namespace = case.namespaces.iter().exactly_one().ok()?;
 
         let file = Value::Table(text.parse::<Table>().ok()?);
         let store = file.get("namespace")?.get(&namespace.name)?;
         let (client, traffic) = file.get("client")?.as_table()?.iter().next()?;
-        let population = case.populations.iter().find(|it| it.name == *client)?;
+        let client_group = case
+            .client_groups
+            .iter()
+            .find(|group| group.name == *client)?;
 
         // A control must describe all of the traffic, or it would not show what is simulated.
-        let is_only_client = case.populations.iter().all(|it| it.name == *client);
-        let listed = traffic.get("at").and_then(Value::as_array).map(Vec::len);
-        let are_listed = is_only_client && listed == Some(population.at.len());
+        let is_only_client = case.client_groups.iter().all(|group| group.name == *client);
+        let location_count = traffic.get("at").and_then(Value::as_array).map(Vec::len);
+        let lists_all_locations = is_only_client && location_count == Some(client_group.at.len());
 
         let merged = Value::Table(scenario.merged_toml.parse::<Table>().ok()?);
         let fields_in = |root| -> BTreeMap<Field, Value> {
@@ -110,15 +113,15 @@ impl Design {
             client: client.clone(),
             policy: match preset {
                 Some(preset) => Policy::Preset(preset.name),
-                None => Policy::read(case, namespace),
+                None => Policy::from_namespace(case, namespace),
             },
-            replicas: names(case, &namespace.placement.at),
-            clients: are_listed.then(|| names(case, &population.at)),
-            purges: sets_purge.then(|| is_purged(namespace)),
+            replicas: location_names(case, &namespace.placement.at),
+            clients: lists_all_locations.then(|| location_names(case, &client_group.at)),
+            purges: sets_purge.then(|| has_purge(namespace)),
             has_shared_ttl: preset.is_some() && namespace.upper.is_some(),
             fault: Fault::all(case).into_iter().find(is_in_file),
             is_shardable: shardable.and_then(Value::as_bool).unwrap_or(true),
-            slo: Slo::read(case),
+            slo: Slo::from_case(case),
             values,
             effective: fields_in(&merged),
             file_only: file_only_fields(&merged, case, client),
@@ -126,7 +129,7 @@ impl Design {
     }
 
     /// Sets a field from user input. Empty input restores the default.
-    pub(super) fn enter(&mut self, field: Field, text: &str) {
+    pub(super) fn set_field(&mut self, field: Field, text: &str) {
         if !text.is_empty() || field.default_text().is_none() {
             self.values.insert(field, field.parse(text));
         } else if field == Field::Ttl {
@@ -142,7 +145,7 @@ impl Design {
     }
 
     /// Drops the settings that only made sense for the previous system.
-    pub(super) fn forget_system(&mut self) {
+    pub(super) fn reset_system_settings(&mut self) {
         self.values
             .retain(|field, _| !Field::CAPACITY.contains(field));
         self.has_shared_ttl = false;
@@ -193,7 +196,7 @@ impl Design {
                     .copied()
                     .chain(key.split_terminator('.'))
                     .map(str::to_owned);
-                settings.extend(value.map(|it| (path.collect(), it.to_string())));
+                settings.extend(value.map(|value| (path.collect(), value.to_string())));
             }
         };
 
@@ -281,16 +284,22 @@ impl Design {
 }
 
 impl Policy {
-    fn read(case: &Case, namespace: &Namespace) -> Policy {
+    fn from_namespace(case: &Case, namespace: &Namespace) -> Policy {
         let leader = namespace.policy.initial_leader();
-        let leader = leader.map(|it| case.locations[namespace.placement.at[it]].name.clone());
+        let leader =
+            leader.map(|replica| case.locations[namespace.placement.at[replica]].name.clone());
 
         match (namespace.policy.kind(), leader) {
             (PolicyKind::PrimaryBackup(_), Some(at)) => Policy::Primary { at },
             (PolicyKind::Consensus(_), Some(leader)) => Policy::Consensus { leader },
-            (PolicyKind::Quorum(quorum), _) => quorum
-                .sizes()
-                .map_or(Policy::Other, |it| Policy::Quorum { r: it.r, w: it.w }),
+            (PolicyKind::Quorum(quorum), _) => {
+                quorum
+                    .sizes()
+                    .map_or(Policy::Other, |sizes| Policy::Quorum {
+                        r: sizes.r,
+                        w: sizes.w,
+                    })
+            }
             (PolicyKind::MultiPrimary(_), _) => Policy::MultiPrimary,
             _ => Policy::Other,
         }
@@ -306,24 +315,24 @@ impl Fault {
             .iter()
             .map(|&at| &case.locations[at]);
         let mut faults = replicas
-            .map(|it| Fault {
-                label: format!("Replica down: {}", it.label),
+            .map(|location| Fault {
+                label: format!("Replica down: {}", location.label),
                 kind: "replica-down",
-                at: vec![it.name.clone()],
+                at: vec![location.name.clone()],
             })
             .collect_vec();
 
         let built_in = case
             .locations
             .iter()
-            .filter_map(|it| topology::find(&it.name));
-        let located = built_in
-            .map(|it| (continent_of(it), it.name))
+            .filter_map(|location| topology::find(&location.name));
+        let by_continent = built_in
+            .map(|location| (continent_for(location), location.name))
             .sorted()
             .collect_vec();
-        for continent in located
+        for continent in by_continent
             .chunk_by(|a, b| a.0 == b.0)
-            .filter(|it| it.len() < located.len())
+            .filter(|group| group.len() < by_continent.len())
         {
             faults.push(Fault {
                 label: format!("Partition {}", continent[0].0),
@@ -335,7 +344,7 @@ impl Fault {
     }
 }
 
-pub(super) fn is_purged(namespace: &Namespace) -> bool {
+pub(super) fn has_purge(namespace: &Namespace) -> bool {
     namespace.edge.iter().any(|tier| tier.purge.is_some())
 }
 
@@ -366,7 +375,7 @@ fn get<'v>(table: &'v Value, path: &[&str]) -> Option<&'v Value> {
     path.iter().try_fold(table, Value::get)
 }
 
-fn names(case: &Case, locations: &[LocationIx]) -> Vec<String> {
+fn location_names(case: &Case, locations: &[LocationIx]) -> Vec<String> {
     locations
         .iter()
         .map(|&at| case.locations[at].name.clone())

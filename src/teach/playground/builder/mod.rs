@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_model::case::Case;
 use edgelag_model::topology::{self, Location};
-use edgelag_report::Extent;
+use edgelag_report::Verbosity;
 use edgelag_scenario::{Scenario, exceeded_limits, why_no_value};
 
 use super::error::RequestError;
@@ -25,7 +25,7 @@ use design::{Design, Fault};
 use field::Field;
 
 /// The scenario that the page opens with.
-pub(super) const START: &str = include_str!("start.toml");
+pub(super) const DEFAULT_SCENARIO: &str = include_str!("start.toml");
 
 /// The cities that the builder offers, from west to east.
 const CITIES: [&str; 10] = [
@@ -49,13 +49,13 @@ pub(super) struct Change {
 
 /// The scenario after a change.
 #[derive(Debug, Serialize)]
-pub(super) struct Changed {
+pub(super) struct ChangeResult {
     text: String,
 }
 
 /// A click on a solve button.
 #[derive(Debug, Deserialize)]
-pub(super) struct Solve {
+pub(super) struct SolveRequest {
     #[serde(flatten)]
     pub(super) scenario: ScenarioText,
     /// The button's label.
@@ -64,7 +64,7 @@ pub(super) struct Solve {
 
 /// The result of a search, which the page applies as an ordinary [`Change`].
 #[derive(Debug, Serialize)]
-pub(super) struct Solved {
+pub(super) struct SolveResult {
     control: &'static str,
     /// `None` if no value passes.
     choice: Option<String>,
@@ -82,22 +82,24 @@ pub(super) fn cities() -> Vec<Location> {
 
 /// The controls for a scenario and its text; none unless it has one case with one namespace.
 pub(super) fn controls(scenario: &Scenario, text: &str) -> Vec<Control> {
-    let design = Design::read(scenario, text);
-    design.map_or_else(Vec::new, |it| controls::controls(&it, &scenario.cases[0]))
+    let design = Design::from_scenario(scenario, text);
+    design.map_or_else(Vec::new, |design| {
+        controls::controls(&design, &scenario.cases[0])
+    })
 }
 
 /// Applies a choice.
 ///
 /// # Errors
 /// The choice does not exist, is disabled, or would make the scenario invalid.
-pub(super) fn change(change: &Change) -> Result<Changed, RequestError> {
+pub(super) fn apply_change(change: &Change) -> Result<ChangeResult, RequestError> {
     let editor = Editor::open(&change.scenario, &change.control)?;
     let old = &editor.design;
     let mut new = editor.control.choose(&change.choice, old)?;
     let fault = new.fault.take();
 
     if new.policy != old.policy && (new.has_preset() || old.has_preset()) {
-        new.forget_system();
+        new.reset_system_settings();
         // A hosted service may not allow the previous system's cache.
         if new.values.contains_key(&Field::Ttl) && controls::is_hosted(&editor.write(&new)?.case) {
             new.reset_cache();
@@ -106,28 +108,28 @@ pub(super) fn change(change: &Change) -> Result<Changed, RequestError> {
 
     // What a fault can strike depends on the locations that the rest of the change leaves.
     if let Some(fault) = fault {
-        let mut possible = Fault::all(&editor.write(&new)?.case).into_iter();
-        new.fault = possible.find(|other| other.label == fault.label);
+        let mut candidates = Fault::all(&editor.write(&new)?.case).into_iter();
+        new.fault = candidates.find(|other| other.label == fault.label);
     }
 
-    let Draft { text, case } = editor.write(&new)?;
+    let EditedScenario { text, case } = editor.write(&new)?;
     if new.values.get(&Field::Ttl) != old.values.get(&Field::Ttl) {
         check_min_ttl(&case)?;
     }
     check_thresholds(&case)?;
-    Ok(Changed { text })
+    Ok(ChangeResult { text })
 }
 
 /// Searches for the longest TTL or the fewest machines, as `maximize` and `minimize` do.
 ///
 /// # Errors
 /// Fails if the button doesn't exist, there's no SLO, or the run fails.
-pub(super) fn solve(request: &Solve) -> Result<Solved, RequestError> {
-    let Solve { scenario, control } = request;
+pub(super) fn solve(request: &SolveRequest) -> Result<SolveResult, RequestError> {
+    let SolveRequest { scenario, control } = request;
     let editor = Editor::open(scenario, control)?;
     let field = editor
         .control
-        .unknown()
+        .solve_target()
         .ok_or_else(|| unknown_choice(control))?;
     if editor.case.thresholds.is_empty() {
         return Err(RequestError::Impossible("Choose an SLO first.".to_owned()));
@@ -139,9 +141,10 @@ pub(super) fn solve(request: &Solve) -> Result<Solved, RequestError> {
         _ => scenario.options().minimize(key),
     };
     let results = edgelag_api::run(&scenario.text, &options.trials(SEARCH_TRIALS))?;
-    let summary = results.with_bundle(|bundle| bundle.summary(&bundle.decision(), Extent::Usual));
+    let summary =
+        results.with_bundle(|bundle| bundle.summary(&bundle.decision(), Verbosity::Normal));
 
-    Ok(Solved {
+    Ok(SolveResult {
         control: field.label(),
         choice: results.solved().pop().and_then(|solved| solved.text),
         verdict: summary.lines.into_iter().next(),
@@ -157,7 +160,7 @@ struct Editor<'a> {
 }
 
 /// A valid scenario after an edit.
-struct Draft {
+struct EditedScenario {
     text: String,
     case: Case,
 }
@@ -165,7 +168,8 @@ struct Draft {
 impl<'a> Editor<'a> {
     fn open(scenario: &'a ScenarioText, label: &str) -> Result<Editor<'a>, RequestError> {
         let mut loaded = scenario.load()?;
-        let design = Design::read(&loaded, &scenario.text).ok_or_else(|| unknown_choice(label))?;
+        let design =
+            Design::from_scenario(&loaded, &scenario.text).ok_or_else(|| unknown_choice(label))?;
         let case = loaded.cases.swap_remove(0);
 
         let control = controls::controls(&design, &case)
@@ -180,7 +184,7 @@ impl<'a> Editor<'a> {
         })
     }
 
-    fn write(&self, new: &Design) -> Result<Draft, RequestError> {
+    fn write(&self, new: &Design) -> Result<EditedScenario, RequestError> {
         let mut edited = self.scenario.clone();
         edited.text = edit::rewrite(&edited.text, &self.design.settings(), &new.settings())
             .ok_or_else(|| unknown_choice(self.control.label))?;
@@ -189,7 +193,7 @@ impl<'a> Editor<'a> {
             let diagnostics = (&error.diagnostics).into_iter();
             RequestError::Impossible(diagnostics.map(|error| &error.message).unique().join("; "))
         })?;
-        Ok(Draft {
+        Ok(EditedScenario {
             text: edited.text,
             case: loaded.cases.swap_remove(0),
         })
@@ -198,10 +202,10 @@ impl<'a> Editor<'a> {
 
 /// Rejects a TTL that the preset forbids. The loader only warns about it.
 fn check_min_ttl(case: &Case) -> Result<(), RequestError> {
-    let mut exceeded = case
+    let mut violations = case
         .namespace_indices()
         .flat_map(|index| exceeded_limits(case, index));
-    match exceeded.find(|limit| limit.key == "min_ttl") {
+    match violations.find(|limit| limit.key == "min_ttl") {
         Some(limit) => Err(RequestError::Impossible(format!(
             "This system doesn't allow {}.",
             limit.text
@@ -213,7 +217,7 @@ fn check_min_ttl(case: &Case) -> Result<(), RequestError> {
 /// Rejects a change that leaves the SLO with nothing to measure.
 fn check_thresholds(case: &Case) -> Result<(), RequestError> {
     let mut thresholds = case.thresholds.iter();
-    match thresholds.find_map(|threshold| why_no_value(case, &threshold.selection)) {
+    match thresholds.find_map(|threshold| why_no_value(case, &threshold.selector)) {
         Some(reason) => Err(RequestError::Impossible(format!(
             "The SLO would have no value: {reason}."
         ))),

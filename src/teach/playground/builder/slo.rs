@@ -25,23 +25,23 @@ impl Slo {
             limit: with_unit(limit, unit),
         };
 
-        let mut all = vec![
+        let mut slos = vec![
             slo("Stale reads", "stale_rate", "1", "%"),
             slo("Max staleness", "staleness.max", "60", "s"),
             slo("Read latency p99", "read.p99", "300", "ms"),
             slo("Errors", "error_rate", "1", "%"),
         ];
         if has_queues {
-            all.push(slo("Utilization", "utilization", "80", "%"));
+            slos.push(slo("Utilization", "utilization", "80", "%"));
         }
         if !case.flows.is_empty() {
-            all.push(slo("Failed flows", "flow_failures", "1", "%"));
+            slos.push(slo("Failed flows", "flow_failures", "1", "%"));
         }
-        all
+        slos
     }
 
     /// Returns the case's threshold, if it has only one and the builder can express it.
-    pub(super) fn read(case: &Case) -> Option<Slo> {
+    pub(super) fn from_case(case: &Case) -> Option<Slo> {
         let text = &case.thresholds.first()?.text;
         if case.thresholds.iter().any(|other| other.text != *text) {
             return None;

@@ -7,7 +7,7 @@ use crate::playground::error::RequestError;
 
 /// The files of a lesson, as they are built into the program.
 struct LessonFiles {
-    folder: &'static str,
+    directory: &'static str,
     lesson: &'static str,
     scenario: &'static str,
 }
@@ -16,8 +16,8 @@ impl LessonFiles {
     fn parse(&self) -> Lesson {
         let lesson: Lesson = toml::from_str(self.lesson).expect("a test parses all lessons");
         Lesson {
-            name: self.folder,
-            scenario: without_top_comment(self.scenario),
+            name: self.directory,
+            scenario: strip_header_comment(self.scenario),
             ..lesson
         }
     }
@@ -28,7 +28,7 @@ macro_rules! lessons {
     ($($name:literal,)*) => {
         const LESSON_FILES: &[LessonFiles] = &[
             $(LessonFiles {
-                folder: $name,
+                directory: $name,
                 lesson: include_str!(concat!("../../../../scenarios/lessons/", $name, "/lesson.toml")),
                 scenario: include_str!(
                     concat!("../../../../scenarios/lessons/", $name, "/scenario.toml")
@@ -64,7 +64,7 @@ pub fn lessons() -> &'static [Lesson] {
 ///
 /// # Errors
 /// There is none.
-pub(super) fn lesson_named(name: &str) -> Result<&'static Lesson, RequestError> {
+pub(super) fn find_lesson(name: &str) -> Result<&'static Lesson, RequestError> {
     let lesson = lessons().iter().find(|lesson| lesson.name == name);
     lesson.ok_or_else(|| RequestError::UnknownLesson {
         name: name.to_owned(),
@@ -72,7 +72,7 @@ pub(super) fn lesson_named(name: &str) -> Result<&'static Lesson, RequestError> 
 }
 
 /// The text from its first line that is not a comment.
-fn without_top_comment(text: &str) -> &str {
+fn strip_header_comment(text: &str) -> &str {
     let mut rest = text;
     while rest.starts_with('#') {
         rest = rest.split_once('\n').map_or("", |(_, after)| after);

@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 use edgelag_report::Chart;
 use edgelag_report::charts::NamedValue;
 
-use super::catalog::lesson_named;
-use super::lesson::{Lesson, LessonResult, Mistake, Prediction, QuizOption, Unit};
-use super::outcome::Drawing;
+use super::catalog::find_lesson;
+use super::lesson::{Lesson, LessonResult, LessonUnit, Mistake, Prediction, QuizOption};
+use super::outcome::RenderedChart;
 use crate::playground::error::RequestError;
 
 /// A prediction within this factor of the result is right: it may differ by rounding.
@@ -32,7 +32,7 @@ pub(crate) struct Feedback {
     /// What probably went wrong.
     remarks: Vec<String>,
     /// A predicted number beside the result.
-    chart: Option<Drawing>,
+    chart: Option<RenderedChart>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
@@ -48,41 +48,46 @@ enum Grade {
 /// # Errors
 /// The prediction is not a valid answer to the question.
 pub(crate) fn feedback(guess: &Guess) -> Result<Feedback, RequestError> {
-    let lesson = lesson_named(&guess.lesson)?;
+    let lesson = find_lesson(&guess.lesson)?;
     let prediction = guess.prediction;
 
     let feedback = match &lesson.prediction {
-        Prediction::Number { mistakes } => on_number(lesson, mistakes, prediction),
-        Prediction::Choice(options) => on_option(options, prediction),
+        Prediction::Number { mistakes } => numeric_feedback(lesson, mistakes, prediction),
+        Prediction::Choice(options) => choice_feedback(options, prediction),
     };
     feedback.ok_or(RequestError::ImpossiblePrediction { prediction })
 }
 
-fn on_option(options: &[QuizOption], position: f64) -> Option<Feedback> {
-    let (_, chosen) = (0u8..)
+fn choice_feedback(options: &[QuizOption], position: f64) -> Option<Feedback> {
+    let (_, selection) = (0u8..)
         .zip(options)
-        .find(|(other, _)| f64::from(*other) == position)?;
-    let Some(reason) = &chosen.wrong_because else {
+        .find(|(index, _)| f64::from(*index) == position)?;
+    let Some(reason) = &selection.wrong_because else {
         return Some(Feedback {
             grade: Grade::Right,
-            heading: format!("Right: “{}”", chosen.text),
+            heading: format!("Right: “{}”", selection.text),
             remarks: Vec::new(),
             chart: None,
         });
     };
 
-    let right = options.iter().find(|it| it.wrong_because.is_none())?;
+    let correct_option = options
+        .iter()
+        .find(|option| option.wrong_because.is_none())?;
     Some(Feedback {
         grade: Grade::Wrong,
-        heading: format!("Incorrect: you predicted “{}”", chosen.text),
-        remarks: vec![reason.clone(), format!("The answer: “{}”", right.text)],
+        heading: format!("Incorrect: you predicted “{}”", selection.text),
+        remarks: vec![
+            reason.clone(),
+            format!("The answer: “{}”", correct_option.text),
+        ],
         chart: None,
     })
 }
 
-fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedback> {
+fn numeric_feedback(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedback> {
     let result = &lesson.result;
-    if number < 0.0 || (result.unit == Unit::Percent && number > 100.0) {
+    if number < 0.0 || (result.unit == LessonUnit::Percent && number > 100.0) {
         return None;
     }
 
@@ -97,14 +102,19 @@ fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedb
     let mut remarks = Vec::new();
     if grade == Grade::Wrong {
         let explains = |mistake: &&Mistake| (mistake.range[0]..=mistake.range[1]).contains(&number);
-        remarks.extend(mistakes.iter().find(explains).map(|it| it.because.clone()));
+        remarks.extend(
+            mistakes
+                .iter()
+                .find(explains)
+                .map(|mistake| mistake.because.clone()),
+        );
     }
 
     Some(Feedback {
         grade,
-        heading: format!("{verdict}: you predicted {}.", result.unit.write(number)),
+        heading: format!("{verdict}: you predicted {}.", result.unit.format(number)),
         remarks,
-        chart: Some(Drawing::new(comparison(result, number))),
+        chart: Some(RenderedChart::new(comparison_chart(result, number))),
     })
 }
 
@@ -112,7 +122,7 @@ fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedb
 /// to 85%, because it leaves 1 of 100 instead of 15.
 fn grade(result: &LessonResult, number: f64) -> Grade {
     let mut factor = ratio(result.value, number);
-    if result.unit == Unit::Percent {
+    if result.unit == LessonUnit::Percent {
         factor = factor.max(ratio(100.0 - result.value, 100.0 - number));
     }
 
@@ -130,11 +140,11 @@ fn ratio(a: f64, b: f64) -> f64 {
     if a == b { 1.0 } else { a.max(b) / a.min(b) }
 }
 
-fn comparison(result: &LessonResult, prediction: f64) -> Chart {
+fn comparison_chart(result: &LessonResult, prediction: f64) -> Chart {
     let bars = [("You", prediction), ("Answer", result.value)].map(|(name, number)| NamedValue {
         name: name.to_owned(),
         number,
-        text: result.unit.write(number),
+        text: result.unit.format(number),
     });
     Chart::for_bars("Your prediction and the answer", bars)
 }

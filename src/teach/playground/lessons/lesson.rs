@@ -103,32 +103,32 @@ pub struct LessonResult {
     /// The value, in the `unit`.
     pub value: f64,
     /// The unit of the value, and of a predicted number.
-    pub unit: Unit,
+    pub unit: LessonUnit,
     /// Continues the sentence that begins with the value.
     pub label: String,
     /// The columns `op`, `metric` and `stat` of its row in `summary.csv`.
     pub row: [String; 3],
     /// How the value follows from the row.
     #[serde(default)]
-    pub reading: Reading,
+    pub reading: ResultTransform,
 }
 
 impl LessonResult {
     /// The value with its unit, such as `66%`.
     pub fn text(&self) -> String {
-        self.unit.write(self.value)
+        self.unit.format(self.value)
     }
 
     /// Whether its row has this operation, metric and statistic.
-    pub fn measures(&self, measure: MetricKey) -> bool {
-        self.row == measure.names()
+    pub fn measures(&self, metric: MetricKey) -> bool {
+        self.row == metric.names()
     }
 }
 
 /// How the result of a lesson follows from an estimate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Reading {
+pub enum ResultTransform {
     /// It is the estimate itself.
     #[default]
     Value,
@@ -138,7 +138,7 @@ pub enum Reading {
 
 /// The unit of a lesson's result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, Serialize)]
-pub enum Unit {
+pub enum LessonUnit {
     /// A share from 0 to 100.
     #[serde(rename = "%")]
     Percent,
@@ -153,23 +153,23 @@ pub enum Unit {
     None,
 }
 
-impl Unit {
+impl LessonUnit {
     /// Such as `ms`; empty for a number of things.
     pub fn symbol(self) -> &'static str {
         match self {
-            Unit::Percent => "%",
-            Unit::Seconds => "s",
-            Unit::Milliseconds => "ms",
-            Unit::None => "",
+            LessonUnit::Percent => "%",
+            LessonUnit::Seconds => "s",
+            LessonUnit::Milliseconds => "ms",
+            LessonUnit::None => "",
         }
     }
 
     /// A number with all its digits and this unit.
-    pub fn write(self, number: f64) -> String {
+    pub fn format(self, number: f64) -> String {
         let digits = edgelag_report::with_separators(number);
         match self {
-            Unit::None => digits,
-            Unit::Percent => format!("{digits}%"),
+            LessonUnit::None => digits,
+            LessonUnit::Percent => format!("{digits}%"),
             _ => format!("{digits} {}", self.symbol()),
         }
     }

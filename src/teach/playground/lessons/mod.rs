@@ -10,7 +10,8 @@ mod sequence;
 pub use catalog::lessons;
 pub(crate) use feedback::{Guess, feedback};
 pub use lesson::{
-    Choice, Control, Lesson, LessonResult, Mistake, Prediction, QuizOption, Reading, Unit,
+    Choice, Control, Lesson, LessonResult, LessonUnit, Mistake, Prediction, QuizOption,
+    ResultTransform,
 };
 pub use outcome::theory_rows;
-pub(crate) use outcome::{Attempt, outcome};
+pub(crate) use outcome::{Attempt, run_attempt};

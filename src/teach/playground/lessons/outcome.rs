@@ -3,15 +3,15 @@
 use serde::{Deserialize, Serialize};
 
 use edgelag_api::{Options, Results};
-use edgelag_experiment::{Check, Doubt, Status, digits_to_distinguish};
+use edgelag_experiment::{Check, InconclusiveReason, Status, digits_to_distinguish};
 use edgelag_model::case::Operator;
-use edgelag_report::{Chart, Extent, amount, interval, limit, value_text};
+use edgelag_report::{Chart, Verbosity, amount, format_metric_value, interval, limit};
 
-use super::catalog::lesson_named;
-use super::lesson::{Lesson, Reading};
+use super::catalog::find_lesson;
+use super::lesson::{Lesson, ResultTransform};
 use super::sequence;
 use crate::playground::error::RequestError;
-use crate::theory::{TheoryRow, beside_theory};
+use crate::theory::{TheoryRow, compare_with_theory};
 
 /// The buttons that a student has chosen.
 #[derive(Debug, Deserialize)]
@@ -29,7 +29,7 @@ pub(crate) struct Outcome {
     text: String,
     thresholds: Vec<ThresholdLine>,
     /// The chart that the lesson names, if the report of these settings has it.
-    chart: Option<Drawing>,
+    chart: Option<RenderedChart>,
     /// The first lines of `edgelag run`.
     verdict: Vec<String>,
     /// The closed form of the lesson's metric, if one is known.
@@ -57,16 +57,16 @@ struct ThresholdLine {
 
 /// A chart of the report.
 #[derive(Debug, Serialize)]
-pub(super) struct Drawing {
+pub(super) struct RenderedChart {
     title: String,
     subtitle: String,
     /// An `svg` element, without the title.
     svg: String,
 }
 
-impl Drawing {
-    pub(super) fn new(chart: Chart) -> Drawing {
-        Drawing {
+impl RenderedChart {
+    pub(super) fn new(chart: Chart) -> RenderedChart {
+        RenderedChart {
             svg: chart.to_element(),
             title: chart.title,
             subtitle: chart.subtitle,
@@ -78,12 +78,12 @@ impl Drawing {
 ///
 /// # Errors
 /// The lesson does not have these buttons.
-pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
-    let lesson = lesson_named(&attempt.lesson)?;
+pub(crate) fn run_attempt(attempt: &Attempt) -> Result<Outcome, RequestError> {
+    let lesson = find_lesson(&attempt.lesson)?;
 
     let mut settings = Vec::new();
-    for (position, control) in lesson.controls.iter().enumerate() {
-        let label = attempt.choices.get(position);
+    for (index, control) in lesson.controls.iter().enumerate() {
+        let label = attempt.choices.get(index);
         let Some(setting) = label.and_then(|label| control.setting(label)) else {
             return Err(RequestError::UnknownChoice {
                 control: control.label.clone(),
@@ -94,13 +94,13 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
     let results = run(lesson, settings)?;
 
     // It shows what goes wrong in the story, so other settings don't have it.
-    let is_story = lesson
+    let has_initial_settings = lesson
         .controls
         .iter()
-        .map(|it| &it.start)
+        .map(|control| &control.start)
         .eq(&attempt.choices);
     let diagram = match lesson.chart.as_deref() {
-        Some(sequence::NAME) if is_story => sequence::chart(&lesson.record()?.1),
+        Some(sequence::NAME) if has_initial_settings => sequence::chart(&lesson.record()?.1),
         _ => None,
     };
 
@@ -109,20 +109,20 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
         let checks = decision
             .candidates
             .iter()
-            .flat_map(|it| &it.assessment.checks);
+            .flat_map(|candidate| &candidate.assessment.checks);
         let mut charts = results.charts(&decision).into_iter();
         let chart = charts.find(|chart| Some(&chart.name) == lesson.chart.as_ref());
 
         Outcome {
             is_solved: checks
                 .clone()
-                .all(|check| status_in_lesson(check) == Status::Pass),
+                .all(|check| lesson_status(check) == Status::Pass),
             thresholds: checks
                 .map(|check| ThresholdLine::new(lesson, check))
                 .collect(),
             text: bundle.scenario.merged_toml.clone(),
-            chart: chart.or(diagram).map(Drawing::new),
-            verdict: bundle.summary(&decision, Extent::Usual).lines,
+            chart: chart.or(diagram).map(RenderedChart::new),
+            verdict: bundle.summary(&decision, Verbosity::Normal).lines,
             formula: formula(lesson, &results),
         }
     }))
@@ -130,10 +130,10 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
 
 /// A lesson asks students to make something vanish from its own experiment, not to prove it
 /// impossible.
-fn status_in_lesson(check: &Check) -> Status {
+fn lesson_status(check: &Check) -> Status {
     let is_exact = check.threshold.operator == Operator::Equal;
-    match check.doubt {
-        Some(Doubt::NotGuaranteed) if is_exact => Status::Pass,
+    match check.inconclusive_reason {
+        Some(InconclusiveReason::NotGuaranteed) if is_exact => Status::Pass,
         _ => check.status,
     }
 }
@@ -155,15 +155,15 @@ pub fn theory_rows(results: &Results) -> Vec<TheoryRow> {
     results.with_bundle(|bundle| {
         let runs = bundle.results.runs_with_cases(&bundle.scenario.cases);
         runs.zip(bundle.results.summary.cases())
-            .flat_map(|((_, case), summary)| beside_theory(case, summary))
+            .flat_map(|((_, case), summary)| compare_with_theory(case, summary))
             .collect()
     })
 }
 
 fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
     let mut rows = theory_rows(results).into_iter();
-    let known = rows.find(|row| lesson.result.measures(row.simulated.measure()))?;
-    let formula = known.formula;
+    let theory_row = rows.find(|row| lesson.result.measures(row.simulated.metric_key()))?;
+    let formula = theory_row.formula;
     Some(FormulaText {
         expression: formula.expression,
         legend: formula.symbols.split("; ").collect(),
@@ -173,13 +173,13 @@ fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
 impl ThresholdLine {
     fn new(lesson: &Lesson, check: &Check) -> ThresholdLine {
         let threshold = &check.threshold;
-        let metric = threshold.selection.metric;
+        let metric = threshold.selector.metric;
         let label = lesson.thresholds.get(&metric.to_string()).cloned();
         let mut line = ThresholdLine {
             label: label.unwrap_or_else(|| metric.label()),
             value: "unknown".to_owned(),
             limit: limit(threshold),
-            status: status_in_lesson(check),
+            status: lesson_status(check),
             interval: String::new(),
         };
         let Ok(value) = &check.value else {
@@ -187,14 +187,14 @@ impl ThresholdLine {
         };
 
         let extra_digits = digits_to_distinguish(metric, value.value(), threshold.limit);
-        line.value = value_text(metric, value, extra_digits);
-        if status_in_lesson(check) == Status::Inconclusive {
+        line.value = format_metric_value(metric, value, extra_digits);
+        if lesson_status(check) == Status::Inconclusive {
             line.interval = interval(metric, value);
         }
 
         // A threshold for the lesson's own metric must not show it in a second form.
         if lesson.result.measures(metric)
-            && lesson.result.reading == Reading::UpperBound
+            && lesson.result.reading == ResultTransform::UpperBound
             && let Some((_, high)) = value.estimate.interval
         {
             line.value = amount(metric, high);

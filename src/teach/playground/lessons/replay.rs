@@ -16,7 +16,7 @@ impl Lesson {
     pub(crate) fn selector(&self) -> RecordingSelector {
         let at = self
             .explained_ns
-            .map(|it| Time::ZERO + Duration::from_nanos(it));
+            .map(|nanos| Time::ZERO + Duration::from_nanos(nanos));
         RecordingSelector {
             read: Some(ReadSelector {
                 at,
@@ -27,17 +27,17 @@ impl Lesson {
     }
 
     /// Selects the key and the time of that read, in a system that may no longer get it wrong.
-    pub(crate) fn selector_of_same_events(&self) -> Result<RecordingSelector, RequestError> {
-        let (case, story) = self.record()?;
+    pub(crate) fn pinned_selector(&self) -> Result<RecordingSelector, RequestError> {
+        let (case, recording) = self.record()?;
         let namespace = case
             .namespace_indices()
-            .find(|&it| case.namespaces[it].name == story.namespace);
+            .find(|&index| case.namespaces[index].name == recording.namespace);
         let time = |nanos: i64| Time::ZERO + Duration::from_nanos(nanos.max(0) as u64);
-        let read = story.featured.map(|position| &story.operations[position]);
+        let read = recording.featured.map(|index| &recording.operations[index]);
 
         Ok(RecordingSelector {
-            key: namespace.map(|it| (it, KeyId(story.key))),
-            period: Some((time(story.from_ns), time(story.until_ns))),
+            key: namespace.map(|index| (index, KeyId(recording.key))),
+            period: Some((time(recording.from_ns), time(recording.until_ns))),
             read: read.map(|read| ReadSelector {
                 location: Some(LocationIx(read.location)),
                 at: Some(time(read.begun_ns)),

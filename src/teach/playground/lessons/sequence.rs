@@ -2,7 +2,7 @@
 
 use edgelag_model::case::MetricKey;
 use edgelag_report::amount;
-use edgelag_report::charts::story::{Lane, Period, Step, Story};
+use edgelag_report::charts::narrative::{Lane, LaneSpan, LaneStep, NarrativeChart};
 use edgelag_report::charts::{Chart, Plot, Tone};
 
 use crate::recording::{RecordedOperation, Recording, Store};
@@ -14,22 +14,26 @@ pub(super) const NAME: &str = "sequence";
 pub(super) fn chart(recording: &Recording) -> Option<Chart> {
     let operations = &recording.operations;
     let second = &operations[recording.featured?];
-    let first = operations.iter().rfind(|it| {
-        it.kind == "read"
-            && it.version > second.version
-            && it.ended_ns.is_some_and(|end| end <= second.begun_ns)
+    let first = operations.iter().rfind(|op| {
+        op.kind == "read"
+            && op.version > second.version
+            && op.ended_ns.is_some_and(|end| end <= second.begun_ns)
     })?;
     let write = operations
         .iter()
-        .find(|it| it.kind == "write" && it.version == first.version)?;
+        .find(|op| op.kind == "write" && op.version == first.version)?;
 
     let diagram = Diagram { recording, write };
     let length = diagram.seconds(write.committed_ns?);
-    let mut lanes: Vec<Lane> = recording.stores.iter().map(|it| diagram.lane(it)).collect();
+    let mut lanes: Vec<Lane> = recording
+        .stores
+        .iter()
+        .map(|store| diagram.lane(store))
+        .collect();
 
     let mut steps = diagram.responses(first, "first");
     steps.extend(diagram.responses(second, "second"));
-    steps.push(Step {
+    steps.push(LaneStep {
         at: length,
         time: amount(MetricKey::WRITE_P50, length),
         arrow: None,
@@ -39,14 +43,14 @@ pub(super) fn chart(recording: &Recording) -> Option<Chart> {
     });
     lanes.push(Lane {
         name: "The write".to_owned(),
-        periods: vec![period(0.0, length, Tone::Neutral, "in progress")],
+        periods: vec![span(0.0, length, Tone::Neutral, "in progress")],
     });
 
     Some(Chart {
         name: NAME.to_owned(),
         title: "Two reads during one write".to_owned(),
         subtitle: "Each read returns the newest response that it gets.".to_owned(),
-        plot: Plot::Story(Story {
+        plot: Plot::Story(NarrativeChart {
             length,
 
             lanes,
@@ -72,18 +76,18 @@ impl Diagram<'_> {
 
     /// When a replica stores the write, or the end of the recording.
     fn stored_ns(&self, store: &Store) -> i64 {
-        let held = store
+        let first_update = store
             .held
             .iter()
-            .find(|it| Some(it.version) >= self.write.version);
-        held.map_or(self.recording.until_ns, |it| it.from_ns)
+            .find(|entry| Some(entry.version) >= self.write.version);
+        first_update.map_or(self.recording.until_ns, |entry| entry.from_ns)
     }
 
     fn lane(&self, store: &Store) -> Lane {
-        let stored = self.seconds(self.stored_ns(store));
-        let mut periods = vec![period(f64::MIN, stored, Tone::Old, "old value")];
+        let stored_at = self.seconds(self.stored_ns(store));
+        let mut periods = vec![span(f64::MIN, stored_at, Tone::Old, "old value")];
         if Some(self.stored_ns(store)) <= self.write.committed_ns {
-            periods.push(period(stored, f64::MAX, Tone::New, "new value"));
+            periods.push(span(stored_at, f64::MAX, Tone::New, "new value"));
         }
         Lane {
             name: self.name(store).to_owned(),
@@ -92,23 +96,23 @@ impl Diagram<'_> {
     }
 
     /// The responses that arrive before a read ends, in the order in which they are sent.
-    fn responses(&self, read: &RecordedOperation, ordinal: &str) -> Vec<Step> {
-        let in_time = self.recording.messages.iter().filter(|it| {
-            Some(it.request) == read.request
-                && it.arrives_ns.is_some()
-                && it.arrives_ns <= read.ended_ns
+    fn responses(&self, read: &RecordedOperation, ordinal: &str) -> Vec<LaneStep> {
+        let timely_messages = self.recording.messages.iter().filter(|message| {
+            Some(message.request) == read.request
+                && message.arrives_ns.is_some()
+                && message.arrives_ns <= read.ended_ns
         });
 
-        let steps = in_time.filter_map(|message| {
+        let steps = timely_messages.filter_map(|message| {
             let mut stores = self.recording.stores.iter().enumerate();
-            let (lane, store) = stores.find(|(_, it)| it.location == message.from)?;
+            let (lane, store) = stores.find(|(_, store)| store.location == message.from)?;
             let (tone, value) = if message.sent_ns < self.stored_ns(store) {
                 (Tone::Old, "old")
             } else {
                 (Tone::New, "new")
             };
             let at = self.seconds(message.sent_ns);
-            Some(Step {
+            Some(LaneStep {
                 at,
                 time: amount(MetricKey::WRITE_P50, at),
                 arrow: None,
@@ -121,8 +125,8 @@ impl Diagram<'_> {
     }
 }
 
-fn period(from: f64, to: f64, tone: Tone, label: &str) -> Period {
-    Period {
+fn span(from: f64, to: f64, tone: Tone, label: &str) -> LaneSpan {
+    LaneSpan {
         from,
         to,
         tone,

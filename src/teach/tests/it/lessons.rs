@@ -25,7 +25,7 @@ fn run(lesson: &Lesson, settings: &[&str]) -> Results {
 }
 
 /// Sends a request as the page does.
-fn ask(request: &Value) -> Value {
-    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
-    serde_json::from_slice(&answer).expect("the answer is JSON")
+fn send_request(request: &Value) -> Value {
+    let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
+    serde_json::from_slice(&response).expect("the answer is JSON")
 }

@@ -13,9 +13,9 @@ use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::assert_text;
 
 /// The native engine's response.
-fn ask(request: &Value) -> Value {
-    let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
-    serde_json::from_slice(&answer).expect("answers are JSON")
+fn send_request(request: &Value) -> Value {
+    let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
+    serde_json::from_slice(&response).expect("answers are JSON")
 }
 
 const QUICKSTART: &str = include_str!("../../../../scenarios/quickstart.toml");
@@ -25,7 +25,7 @@ fn items(list: &Value) -> &[Value] {
         .unwrap_or_else(|| panic!("{list} is not a list"))
 }
 
-fn text_of(value: &Value) -> &str {
+fn expect_str(value: &Value) -> &str {
     value
         .as_str()
         .unwrap_or_else(|| panic!("{value} is not a string"))
@@ -36,7 +36,7 @@ fn library() -> Value {
 }
 
 /// The text in an error's span. Spans count UTF-16 code units, like JavaScript strings.
-fn marked_text(text: &str, error: &Value) -> String {
+fn span_text(text: &str, error: &Value) -> String {
     let [start, end] = <[usize; 2]>::deserialize(&error["span"]).expect("it has a span");
     let units: Vec<u16> = text.encode_utf16().collect();
     String::from_utf16_lossy(&units[start..end])
@@ -44,38 +44,41 @@ fn marked_text(text: &str, error: &Value) -> String {
 
 /// The fox is four bytes, two units of UTF-16, and one character.
 #[test]
-fn errors_have_places_in_the_text() {
+fn error_spans_use_utf16_offsets() {
     let text = format!("# 🦊\n{}", QUICKSTART.replace("w = 2", "w = 9"));
-    let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
+    let response = send_request(&json!({ "request": "check", "name": "mine", "text": text }));
 
-    let marked = marked_text(&text, &answer["errors"][0]);
-    assert!(marked == "9" || marked == "w = 9", "{marked}: {answer}");
+    let snippet = span_text(&text, &response["errors"][0]);
+    assert!(
+        snippet == "9" || snippet == "w = 9",
+        "{snippet}: {response}"
+    );
 }
 
 #[test]
-fn an_invalid_request_fails() {
-    assert!(ask(&json!({ "request": "dance" }))["failure"].is_string());
+fn invalid_request_fails() {
+    assert!(send_request(&json!({ "request": "dance" }))["failure"].is_string());
     let broken = json!({ "request": "run", "name": "mine", "text": "duration" });
-    assert!(ask(&broken)["failure"].is_string());
+    assert!(send_request(&broken)["failure"].is_string());
 }
 
 /// The page passes the files that it contains with each request. Others are errors.
 #[test]
-fn scenarios_can_name_files_of_the_page() {
+fn scenarios_can_reference_bundled_files() {
     let text = "extends = \"base.toml\"\n[client.users]\ntrace.file = \"rows.csv\"\n";
     let rows = "time,key,op\n0,a,read\n30,a,write\n31,a,read\n";
     let inputs = json!({ "base.toml": QUICKSTART, "rows.csv": rows });
     for request in ["check", "run", "record"] {
         let request = json!({ "request": request, "name": "mine", "text": text, "inputs": inputs });
-        let answer = ask(&request);
+        let response = send_request(&request);
         assert!(
-            answer["failure"].is_null() && answer["errors"].is_null(),
-            "{answer}"
+            response["failure"].is_null() && response["errors"].is_null(),
+            "{response}"
         );
     }
 
-    let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
-    let message = answer["errors"][0]["message"].as_str().unwrap();
+    let response = send_request(&json!({ "request": "check", "name": "mine", "text": text }));
+    let message = response["errors"][0]["message"].as_str().unwrap();
     assert_text(
         message,
         str![
@@ -87,27 +90,27 @@ fn scenarios_can_name_files_of_the_page() {
 
 /// All scenarios that the page offers are valid, and each has an address of its own.
 #[test]
-fn the_library_is_valid() {
+fn library_is_valid() {
     let library = library();
 
     let mut names = BTreeSet::new();
     for group in [&library["lessons"], &library["examples"]] {
         assert!(items(group).len() >= 4, "{group}");
         for entry in items(group) {
-            let name = text_of(&entry["name"]);
+            let name = expect_str(&entry["name"]);
             assert!(names.insert(name), "two scenarios are called {name}");
             assert_ne!(entry["title"], "");
 
             let text = entry.get("text").unwrap_or(&entry["scenario"]);
-            let answer = ask(&json!({ "request": "check", "name": name, "text": text }));
-            assert!(answer["errors"].is_null(), "{name}: {answer}");
+            let response = send_request(&json!({ "request": "check", "name": name, "text": text }));
+            assert!(response["errors"].is_null(), "{name}: {response}");
         }
     }
 }
 
 /// The page inserts these parts as HTML, and a link of somebody else can hold any names.
 #[test]
-fn names_do_not_become_markup() {
+fn names_are_html_escaped() {
     let text = QUICKSTART
         .replace("namespace.preferences", "namespace.\"<img>\"")
         .replace("\"preferences\"", "\"<img>\"")
@@ -118,15 +121,16 @@ fn names_do_not_become_markup() {
         [variant.other]
     "#;
     let text = text + variants;
-    let answer = ask(&json!({ "request": "run", "name": "<img>", "text": text, "trials": 2 }));
+    let response =
+        send_request(&json!({ "request": "run", "name": "<img>", "text": text, "trials": 2 }));
 
-    let html = answer["report"].to_string();
+    let html = response["report"].to_string();
     assert!(html.contains("&lt;img&gt;") && !html.contains("<img"));
 }
 
 /// The request to explain the stale read that the moving world of [`SMALL`] shows first.
-fn request_to_explain() -> Value {
-    let recording = ask(&json!({ "request": "record", "name": "small", "text": SMALL }));
+fn explain_request() -> Value {
+    let recording = send_request(&json!({ "request": "record", "name": "small", "text": SMALL }));
     let featured = recording["featured"].as_u64().expect("a read is stale");
     let read = &recording["operations"][featured as usize];
     let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
@@ -143,9 +147,9 @@ fn request_to_explain() -> Value {
 
 /// The stale read that the moving world shows first can be explained, with its diagram.
 #[test]
-fn stale_reads_of_the_moving_world_are_explained() {
-    let answer = ask(&request_to_explain());
-    assert!(answer["sentences"][0].is_string(), "{answer}");
-    assert!(answer["fixes"][0].is_string(), "{answer}");
-    assert!(text_of(&answer["svg"]).starts_with("<svg"));
+fn explains_featured_stale_read_with_diagram() {
+    let response = send_request(&explain_request());
+    assert!(response["sentences"][0].is_string(), "{response}");
+    assert!(response["fixes"][0].is_string(), "{response}");
+    assert!(expect_str(&response["svg"]).starts_with("<svg"));
 }

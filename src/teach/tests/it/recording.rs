@@ -7,7 +7,7 @@ use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_model::case::Case;
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::oracle::Cause;
-use edgelag_sim::{Step, StepKind};
+use edgelag_sim::{StepKind, TraceStep};
 use edgelag_teach::recording::{
     MAX_STEPS, Recording, RecordingError, RecordingSelector, StoreKind, record,
 };
@@ -32,7 +32,7 @@ fn record_between(case: &Case, from: Time, until: Time) -> Recording {
 
 /// One replica in a. Clients in b read through a cache with a TTL of 10 s, a client in c writes. A
 /// round trip takes 100 ms, so a message takes 50 ms.
-const BY_HAND: &str = indoc! {"
+const SINGLE_REPLICA: &str = indoc! {"
     trials = 1
     duration = '400s'
     start = 'cold'
@@ -58,7 +58,7 @@ fn name(recording: &Recording, location: u16) -> &str {
 }
 
 /// A line for each message, with times in milliseconds.
-fn messages(recording: &Recording) -> Vec<String> {
+fn format_messages(recording: &Recording) -> Vec<String> {
     let mut lines = Vec::new();
     for message in &recording.messages {
         let from = name(recording, message.from);
@@ -79,7 +79,7 @@ fn messages(recording: &Recording) -> Vec<String> {
 
 /// A version in a store, with times in milliseconds.
 #[derive(Debug, PartialEq)]
-struct Content {
+struct StoredVersion {
     version: u32,
     from: i64,
     until: i64,
@@ -87,19 +87,19 @@ struct Content {
 }
 
 /// What the first store of a kind holds after 9 s.
-fn contents(recording: &Recording, kind: StoreKind) -> Vec<Content> {
+fn stored_versions(recording: &Recording, kind: StoreKind) -> Vec<StoredVersion> {
     let store = recording.stores.iter().find(|store| store.kind == kind);
     store
         .expect("it has content")
         .held
         .iter()
-        .map(|held| Content {
+        .map(|held| StoredVersion {
             version: held.version,
             from: millis(held.from_ns),
             until: millis(held.until_ns),
             expires: held.expires_ns.map(millis),
         })
-        .skip_while(|content| content.until <= 9_000)
+        .skip_while(|entry| entry.until <= 9_000)
         .collect()
 }
 
@@ -107,7 +107,7 @@ fn contents(recording: &Recording, kind: StoreKind) -> Vec<Content> {
 /// 12.05 s and commits there. So the read at 15 s is stale, and the one at 21 s fetches the new
 /// version.
 #[test]
-fn a_recording_matches_the_calculation_by_hand() {
+fn recording_matches_hand_calculation() {
     let trace = indoc! {"
         time,location,op,key
         10,b,get,x
@@ -116,7 +116,7 @@ fn a_recording_matches_the_calculation_by_hand() {
         21,b,get,x
     "};
 
-    let scenario = load_with_file(BY_HAND, trace);
+    let scenario = load_with_file(SINGLE_REPLICA, trace);
     let recording = record_between(&scenario.cases[0], at(9_000), at(25_000));
     let expected = [
         "Request from b at 10000 to a at 10050",
@@ -126,29 +126,29 @@ fn a_recording_matches_the_calculation_by_hand() {
         "Request from b at 21000 to a at 21050",
         "Answer from a at 21050 to b at 21100 with version 1",
     ];
-    assert_eq!(messages(&recording), expected);
+    assert_eq!(format_messages(&recording), expected);
 
-    let first_entry = Content {
+    let first_entry = StoredVersion {
         version: 0,
         from: 10_100,
         until: 21_100,
         expires: Some(20_100),
     };
-    let second_entry = Content {
+    let second_entry = StoredVersion {
         version: 1,
         from: 21_100,
         until: 25_000,
         expires: Some(31_100),
     };
     assert_eq!(
-        contents(&recording, StoreKind::Edge),
+        stored_versions(&recording, StoreKind::Edge),
         [first_entry, second_entry]
     );
 
-    let replica = contents(&recording, StoreKind::Replica);
+    let replica = stored_versions(&recording, StoreKind::Replica);
     assert_eq!(replica[0].version, 0);
     assert_eq!(replica[0].until, 12_050);
-    let written = Content {
+    let written = StoredVersion {
         version: 1,
         from: 12_050,
         until: 25_000,
@@ -180,7 +180,7 @@ fn a_recording_matches_the_calculation_by_hand() {
 /// The caches in b are down from 12 s to 17 s. So a read at 13 s goes from b to c, the only other
 /// location in use, which cached the value at 11 s. The cache in b has lost its entry.
 #[test]
-fn a_read_at_another_location_has_messages_there_and_back() {
+fn rerouted_read_records_request_and_response() {
     let outage = indoc! {"
         [fault.outage]
         what.site-down = { at = 'b', caches_only = true, clients = 'next-nearest' }
@@ -195,14 +195,14 @@ fn a_read_at_another_location_has_messages_there_and_back() {
         11,c,get,x
         13,b,get,x
     "};
-    let stored_in_c = BY_HAND.replace("['a']", "['c']");
+    let stored_in_c = SINGLE_REPLICA.replace("['a']", "['c']");
     let scenario = load_with_file(&format!("{stored_in_c}{outage}"), trace);
     let recording = record_between(&scenario.cases[0], at(12_000), at(18_000));
     let expected = [
         "Request from b at 13000 to c at 13050",
         "Answer from c at 13050 to b at 13100 with version 0",
     ];
-    assert_eq!(messages(&recording), expected);
+    assert_eq!(format_messages(&recording), expected);
 
     let caches: Vec<&str> = recording
         .stores
@@ -221,8 +221,8 @@ fn a_read_at_another_location_has_messages_there_and_back() {
 }
 
 /// Whether a step is a message between two locations.
-fn is_message(step: &Step) -> bool {
-    match step.what {
+fn is_remote_message(step: &TraceStep) -> bool {
+    match step.kind {
         StepKind::Sent { from, to, .. } | StepKind::Lost { from, to, .. } => from != to,
         _ => false,
     }
@@ -232,7 +232,7 @@ fn is_message(step: &Step) -> bool {
 /// counts. Over random scenarios of all policies with outages.
 #[test]
 #[ignore = "slow"]
-fn a_recording_shows_what_the_trial_counts() {
+fn recording_matches_trial_counters() {
     let scenarios = Scenarios::any_policy()
         .mixes(&["read = 0.8, write = 0.2"])
         .allow(&[Feature::Outages, Feature::Purges])
@@ -241,13 +241,13 @@ fn a_recording_shows_what_the_trial_counts() {
 
     let mut messages = 0;
     let mut stale = 0;
-    let mut cut = 0;
+    let mut truncated = 0;
     let cases = scenarios.check(80, |sample| {
         let traced = trace_trial(sample.case(), 0, KEY.0, KEY.1).expect("nothing waits");
         let recording = record_between(sample.case(), Time::MIN, Time::END);
         if recording.is_cut {
             assert!(traced.trace.steps.len() > MAX_STEPS);
-            cut += 1;
+            truncated += 1;
             return;
         }
 
@@ -255,31 +255,31 @@ fn a_recording_shows_what_the_trial_counts() {
             .trace
             .steps
             .iter()
-            .filter(|step| is_message(step))
+            .filter(|step| is_remote_message(step))
             .count();
         assert_eq!(recording.messages.len(), sent);
         messages += sent;
 
-        let counted = traced.observations.namespaces[0].overdue.count();
-        let shown = recording
+        let expected_stale = traced.result.namespaces[0].overdue.count();
+        let recorded_stale = recording
             .operations
             .iter()
             .filter(|read| read.behind > 0 && read.is_measured)
             .count();
-        assert_eq!(shown as u64, counted);
-        stale += shown;
+        assert_eq!(recorded_stale as u64, expected_stale);
+        stale += recorded_stale;
     });
 
     assert!(
-        messages > 5_000 && stale > 500 && cut < cases / 2,
-        "{messages} messages, {stale} stale reads, {cut} cut"
+        messages > 5_000 && stale > 500 && truncated < cases / 2,
+        "{messages} messages, {stale} stale reads, {truncated} cut"
     );
 }
 
 /// By default, a recording encloses a stale read at another location than the write, and reads
 /// before and after it.
 #[test]
-fn the_default_recording_has_an_instructive_stale_read() {
+fn default_recording_features_instructive_stale_read() {
     let scenario = load(include_str!("../../../../scenarios/quickstart.toml"));
     let recording =
         record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
@@ -304,7 +304,7 @@ fn the_default_recording_has_an_instructive_stale_read() {
 }
 
 #[test]
-fn merging_replicas_have_no_newest_version() {
+fn rejects_namespace_with_unordered_versions() {
     let text = indoc! {"
         duration = '10s'
         [namespace.kv]

@@ -2,17 +2,17 @@
 //! the formulas of the literature that `closed_forms/` states. Rates are per second unless stated.
 
 use edgelag_experiment as experiment;
-use edgelag_teach::theory::{TheoryRow, beside_theory};
-use edgelag_test_support::lab::{self, load, measure};
+use edgelag_teach::theory::{TheoryRow, compare_with_theory};
+use edgelag_test_support::lab::{self, load, metric_key};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 /// The rows of theory of a scenario with one case.
 fn theory(text: &ScenarioText) -> Vec<TheoryRow> {
     let scenario = load(&text.text());
-    let outcomes = lab::outcomes(&scenario);
-    beside_theory(
+    let trials = lab::run_cases(&scenario);
+    compare_with_theory(
         &scenario.cases[0],
-        &experiment::summarize(&outcomes).cases()[0],
+        &experiment::summarize(&trials).cases()[0],
     )
 }
 
@@ -23,8 +23,8 @@ fn assert_formula(rows: &[TheoryRow], names: &str, expected: f64) {
     let [op, metric, stat] = names.split(' ').collect::<Vec<_>>()[..] else {
         panic!("`{names}` are not three names");
     };
-    let wanted = measure(op, metric, stat);
-    let Some(row) = rows.iter().find(|row| row.simulated.measure() == wanted) else {
+    let target = metric_key(op, metric, stat);
+    let Some(row) = rows.iter().find(|row| row.simulated.metric_key() == target) else {
         panic!("no theory for {names}");
     };
     assert!(
@@ -35,7 +35,7 @@ fn assert_formula(rows: &[TheoryRow], names: &str, expected: f64) {
 }
 
 /// Clients read at an edge through a cache, and write at the only replica.
-fn cached(cache: &str) -> ScenarioText {
+fn cache_scenario(cache: &str) -> ScenarioText {
     scenario()
         .trials(3)
         .times("0s", "300s")
@@ -44,8 +44,8 @@ fn cached(cache: &str) -> ScenarioText {
 }
 
 #[test]
-fn caches_with_a_ttl() {
-    let text = cached("ttl = '60s'")
+fn caches_with_ttl() {
+    let text = cache_scenario("ttl = '60s'")
         .readers("edge", "0.5/s")
         .writers("origin", "0.05/s");
     let rows = theory(&text);
@@ -61,7 +61,7 @@ fn caches_with_a_ttl() {
 
 #[test]
 fn caches_with_slow_fetches() {
-    let text = cached("ttl = '5s'")
+    let text = cache_scenario("ttl = '5s'")
         .network("legs = { request = '50ms', response = '80ms' }")
         .readers("edge", "2/s")
         .writers("origin", "0.2/s");
@@ -71,7 +71,7 @@ fn caches_with_slow_fetches() {
 
 #[test]
 fn caches_with_zipf_keys() {
-    let text = cached("ttl = '10s'")
+    let text = cache_scenario("ttl = '10s'")
         .keys("count = 1_000, popularity.zipf = 0.9")
         .readers("edge", "100/s");
     let rows = theory(&text);
@@ -83,7 +83,7 @@ fn caches_with_zipf_keys() {
 /// = 10.
 #[test]
 fn formulas_hold_for_many_keys() {
-    let text = cached("ttl = '10s'")
+    let text = cache_scenario("ttl = '10s'")
         .keys("count = 1_000_000, popularity.zipf = 0.99")
         .readers("edge", "200/s");
     let rows = theory(&text);
@@ -92,15 +92,15 @@ fn formulas_hold_for_many_keys() {
 
 /// 500 of 10,000 keys with the Zipf exponent 0.8.
 #[test]
-fn caches_of_limited_capacity() {
-    for (eviction, hits) in [
+fn bounded_caches() {
+    for (eviction, hit_ratio) in [
         ("lru", 0.331_186_233_742_238_16),
         ("fifo", 0.293_747_161_825_754_06),
     ] {
-        let many = cached("ttl = '1000000s'").keys("count = 10_000, popularity.zipf = 0.8");
+        let text = cache_scenario("ttl = '1000000s'").keys("count = 10_000, popularity.zipf = 0.8");
         let site = format!("at = 'edge', capacity = {{ entries = 500, eviction = '{eviction}' }}");
-        let rows = theory(&many.readers("edge", "20/s").table("site.edge", &site));
-        assert_formula(&rows, "read hit_ratio rate", hits);
+        let rows = theory(&text.readers("edge", "20/s").table("site.edge", &site));
+        assert_formula(&rows, "read hit_ratio rate", hit_ratio);
     }
 }
 
@@ -108,10 +108,10 @@ fn caches_of_limited_capacity() {
 /// values.
 #[test]
 #[ignore = "slow"]
-fn slow_fetches_into_caches_of_limited_capacity() {
+fn bounded_caches_with_slow_fetches() {
     for eviction in ["lru", "fifo"] {
         let site = format!("at = 'edge', capacity = {{ entries = 200, eviction = '{eviction}' }}");
-        let text = cached("ttl = '1000000s'")
+        let text = cache_scenario("ttl = '1000000s'")
             .network("legs = { request = '200ms', response = '100ms' }")
             .keys("count = 2_000, popularity.zipf = 1.0")
             .readers("edge", "500/s")
@@ -130,29 +130,30 @@ fn slow_fetches_into_caches_of_limited_capacity() {
 /// = 0.2, a delay of 1 s.
 #[test]
 fn caches_with_purges() {
-    for (loss, stale, hits) in [
+    for (loss, stale, hit_ratio) in [
         ("0%", 0.149_854_524_529_254_85, 0.909_090_909_090_909_1),
         ("10%", 0.215_389_791_664_892_22, 0.917_431_192_660_550_4),
     ] {
         let purge = format!("purge = {{ delay.constant = '1s', lease = true, loss = '{loss}' }}");
-        let text = cached(&format!("ttl = '10000000s', {purge}")).top_level("start = 'cold'");
+        let text =
+            cache_scenario(&format!("ttl = '10000000s', {purge}")).top_level("start = 'cold'");
         // A cache without a TTL needs time to reach its long-run state.
         let rows = theory(&text.readers("edge", "2/s").writers("origin", "0.2/s"));
         assert_eq!(rows, []);
 
-        let text = cached(&format!("ttl = '100s', {purge}"));
+        let text = cache_scenario(&format!("ttl = '100s', {purge}"));
         let rows = theory(&text.readers("edge", "2/s").writers("origin", "0.2/s"));
         // With e^(−20) of the entries expiring first, the difference is far below the tolerance.
         assert_formula(&rows, "read stale_rate rate", stale);
-        assert_formula(&rows, "read hit_ratio rate", hits);
+        assert_formula(&rows, "read hit_ratio rate", hit_ratio);
     }
 }
 
 /// λ = 0.5 including the users' own reads, T = 60, d = 10.
 #[test]
-fn own_writes_behind_a_ttl() {
+fn read_your_writes_with_ttl_cache() {
     let steps = "steps = [{ write = 'store' }, { read = 'store', at = 'edge', after = '10s' }]";
-    let text = cached("ttl = '60s'").readers("edge", "0.4/s");
+    let text = cache_scenario("ttl = '60s'").readers("edge", "0.4/s");
     let users = format!("arrivals.poisson = '0.1/s', {steps}");
     let rows = theory(&text.clients("users", "origin", &users));
     assert_formula(
@@ -202,12 +203,12 @@ fn partial_quorums() {
             visible_p999: 0.056_587_123_321_936_964,
         },
     ];
-    let others = "write_ack.exponential.mean = '1ms', read_request.exponential.mean = '1ms', \
+    let other_legs = "write_ack.exponential.mean = '1ms', read_request.exponential.mean = '1ms', \
                   read_response.exponential.mean = '1ms'";
 
     for point in points {
         let mean = point.write_mean;
-        let legs = format!("legs = {{ write_request.exponential.mean = '{mean}', {others} }}");
+        let legs = format!("legs = {{ write_request.exponential.mean = '{mean}', {other_legs} }}");
         let rows = theory(&quorum(point.r, point.w, &legs));
 
         let fresh_at_commit = 1.0 - point.stale_at_commit;
@@ -218,7 +219,7 @@ fn partial_quorums() {
 
 /// The second of three round trips with legs of rates 0.2 and 0.1 per millisecond.
 #[test]
-fn latencies_of_quorums() {
+fn quorum_latency() {
     let legs = "write_request.exponential.mean = '1ms', write_ack.exponential.mean = '1ms', \
                 read_request.exponential.mean = '5ms', read_response.exponential.mean = '10ms'";
     let rows = theory(&quorum(2, 2, &format!("legs = {{ {legs} }}")));
@@ -260,7 +261,7 @@ fn lost_updates() {
 
 /// M/M/5 with a load of 4.
 #[test]
-fn servers() {
+fn multi_server_queue() {
     let text = scenario()
         .trials(3)
         .times("0s", "100s")
@@ -276,21 +277,21 @@ fn servers() {
 
 /// Each change makes the formula wrong, so none may be shown.
 #[test]
-fn other_shapes_have_no_theory() {
-    let plain = || {
-        cached("ttl = '5s'")
+fn unsupported_scenarios_have_no_theory() {
+    let baseline = || {
+        cache_scenario("ttl = '5s'")
             .readers("edge", "2/s")
             .writers("origin", "0.2/s")
     };
-    assert_eq!(theory(&plain()).len(), 4);
+    assert_eq!(theory(&baseline()).len(), 4);
 
-    let with_others = |fields: &str| plain().clients("others", "edge", fields);
-    let refreshing = cached("ttl = '5s', refresh_ahead = '1s'").readers("edge", "2/s");
+    let with_others = |fields: &str| baseline().clients("others", "edge", fields);
+    let refreshing = cache_scenario("ttl = '5s', refresh_ahead = '1s'").readers("edge", "2/s");
     let down = "what.site-down.at = ['origin'], start = '10s', for = '10s'";
-    let changed = [
+    let variants = [
         ("periodic reads", with_others("arrivals.every = '1s'")),
-        ("a timeout", plain().with("timeout = '1s'")),
-        ("a local cache", plain().with("cache.local.ttl = '1s'")),
+        ("a timeout", baseline().with("timeout = '1s'")),
+        ("a local cache", baseline().with("cache.local.ttl = '1s'")),
         (
             "updates",
             with_others("arrivals.poisson = '1/s', mix.update = 1"),
@@ -300,11 +301,11 @@ fn other_shapes_have_no_theory() {
             with_others("arrivals.poisson = '1/s', access.constant = '50ms'"),
         ),
         ("refreshes", refreshing),
-        ("a cold start", plain().top_level("start = 'cold'")),
-        ("a fault", plain().table("fault.down", down)),
+        ("a cold start", baseline().top_level("start = 'cold'")),
+        ("a fault", baseline().table("fault.down", down)),
     ];
 
-    for (change, text) in changed {
+    for (change, text) in variants {
         assert_eq!(theory(&text), [], "{change}");
     }
 }

@@ -36,13 +36,13 @@ fn assert_costs(preset: &str, location: &str, keys: &str, expected: &[(&str, f64
     ];
 
     let scenario = load_with(&text, &settings.map(str::to_owned));
-    let outcomes = lab::outcomes(&scenario);
-    let summary = experiment::summarize(&outcomes);
-    for &(part, dollars) in expected {
-        let found = cost(&summary, "kv", part);
+    let trials = lab::run_cases(&scenario);
+    let summary = experiment::summarize(&trials);
+    for &(item, dollars) in expected {
+        let actual = cost(&summary, "kv", item);
         assert!(
-            (found - dollars).abs() < 0.005,
-            "{preset} {part}: {found} USD, by hand {dollars} USD"
+            (actual - dollars).abs() < 0.005,
+            "{preset} {item}: {actual} USD, by hand {dollars} USD"
         );
     }
 }
@@ -57,7 +57,7 @@ fn assert_costs(preset: &str, location: &str, keys: &str, expected: &[(&str, f64
 /// 0.530. Each written value is sent to two other regions at 0.02 USD per GB: 2.592 × 2 ×
 /// 0.02 = 0.10368.
 #[test]
-fn replicated_writes_of_dynamodb_are_billed_in_each_region() {
+fn dynamodb_bills_writes_per_region() {
     let expected = [
         ("origin_requests", 1.62),
         ("writes", 5.301),
@@ -72,7 +72,7 @@ fn replicated_writes_of_dynamodb_are_billed_in_each_region() {
 
 /// A reader in Tokyo pays the price of its own region: 25.92 × 0.5 × 0.125 × 0.715 / 0.625 = 1.853.
 #[test]
-fn reads_of_dynamodb_are_billed_where_they_happen() {
+fn dynamodb_bills_reads_in_reader_region() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1kB' }";
     let expected = [("origin_requests", 1.853), ("writes", 5.301)];
     assert_costs("dynamodb-mrec", "aws:ap-northeast-1", keys, &expected);
@@ -81,7 +81,7 @@ fn reads_of_dynamodb_are_billed_where_they_happen() {
 /// In São Paulo, a million write units cost 0.9375 USD and a million read units 0.1875: 2.592 ×
 /// 0.9375 = 2.43, and 25.92 × 0.5 × 0.1875 = 2.43.
 #[test]
-fn a_table_of_dynamodb_has_the_prices_of_its_region() {
+fn dynamodb_table_uses_regional_prices() {
     let namespace = "namespace.kv={ keys = { count = 1000, size.constant = '1kB' }, \
                      replicas = ['GRU'], price.list = 'dynamodb' }";
     let expected = [("origin_requests", 2.43), ("writes", 2.43)];
@@ -91,7 +91,7 @@ fn a_table_of_dynamodb_has_the_prices_of_its_region() {
 /// Six nodes stand in two regions, so each value crosses once: 2.592 million × 100 kB × 0.02 USD
 /// per GB = 5.184.
 #[test]
-fn transfer_is_billed_for_regions_and_not_for_zones() {
+fn transfer_is_billed_across_regions_not_zones() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '100kB' }";
     assert_costs(
         "cassandra-local-quorum",
@@ -103,7 +103,7 @@ fn transfer_is_billed_for_regions_and_not_for_zones() {
 
 /// A unit of writing has 1,024 bytes, so 2 kB are two units.
 #[test]
-fn large_values_of_dynamodb_are_several_units() {
+fn dynamodb_bills_large_values_as_multiple_units() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '2kB' }";
     let expected = [
         ("origin_requests", 1.62),
@@ -117,7 +117,7 @@ fn large_values_of_dynamodb_are_several_units() {
 /// 250,000 values of 400 KB are 100 GB in each of three regions, at the factors of the
 /// writes: (100 − 25) × 0.25 × 2.045 / 0.625 = 61.35.
 #[test]
-fn storage_of_dynamodb_is_billed_in_each_region() {
+fn dynamodb_bills_storage_per_region() {
     let keys = "namespace.kv.keys={ count = 250000, size.constant = '400kB' }";
     assert_costs(
         "dynamodb-mrec",
@@ -132,7 +132,7 @@ fn storage_of_dynamodb_is_billed_in_each_region() {
 /// 0.863 and 25.92 × 0.0667 = 1.729. A write takes 11 units in each region: 2.592 × 0.3667 = 0.950
 /// in one, 2.851 in three.
 #[test]
-fn the_bill_of_cosmos_db_follows_the_load() {
+fn cosmos_db_bills_by_request_units() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1kB' }";
     assert_costs(
         "cosmos-eventual",
@@ -150,7 +150,7 @@ fn the_bill_of_cosmos_db_follows_the_load() {
 
 /// 1,000 values of 1 MB in three regions are 3 GB at 0.25 USD.
 #[test]
-fn storage_of_cosmos_db_is_billed_in_each_region() {
+fn cosmos_db_bills_storage_per_region() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1MB' }";
     assert_costs("cosmos-strong", "azure:eastus", keys, &[("storage", 0.75)]);
 }

@@ -5,7 +5,7 @@
 use edgelag_experiment::{self as experiment, CaseMetrics};
 use edgelag_model::case::{Case, MetricKey};
 use edgelag_sim::Execution;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{self, load_with};
 
 const RUNS: u32 = 500;
@@ -15,17 +15,17 @@ const METRICS: [MetricKey; 3] = [
     MetricKey::ORIGIN_REQUESTS,
 ];
 
-fn metrics_of(case: &Case) -> [Estimate; 3] {
+fn estimate_metrics(case: &Case) -> [IntervalEstimate; 3] {
     let cases = std::slice::from_ref(case);
-    let outcomes = experiment::run(cases, 2, Execution::Direct, &|_| true).expect("it runs");
-    let summary = experiment::summarize_overall(&outcomes);
+    let trials = experiment::run(cases, 2, Execution::Partitioned, &|_| true).expect("it runs");
+    let summary = experiment::summarize_overall(&trials);
     let metrics = CaseMetrics::new(case, &summary.cases()[0]);
     METRICS.map(|metric| metrics.get(metric).expect("it is measured").estimate)
 }
 
 /// `true_value` has the order of [`METRICS`].
 #[track_caller]
-fn assert_covered(text: &str, sample: u32, true_value: [f64; 3]) {
+fn assert_covered(text: &str, sample: u32, true_values: [f64; 3]) {
     let settings = ["trials=5".to_owned(), format!("sample={sample}")];
     let mut case = load_with(text, &settings).cases.remove(0);
     let plan = case.sample.as_ref().expect("it is sampled");
@@ -36,24 +36,29 @@ fn assert_covered(text: &str, sample: u32, true_value: [f64; 3]) {
         case.operations()
     );
 
-    let mut held = [0; 3];
+    let mut covered_count = [0; 3];
     let mut sums = [0.0; 3];
     for seed in 1..=RUNS {
         case.seed = u64::from(seed);
-        for (at, estimate) in metrics_of(&case).iter().enumerate() {
+        for (i, estimate) in estimate_metrics(&case).iter().enumerate() {
             // A run without an interval counts as a miss.
             if let Some((low, high)) = estimate.interval
-                && (low..=high).contains(&true_value[at])
+                && (low..=high).contains(&true_values[i])
             {
-                held[at] += 1;
+                covered_count[i] += 1;
             }
-            sums[at] += estimate.value;
+            sums[i] += estimate.value;
         }
     }
 
     let means = sums.map(|sum| sum / f64::from(RUNS));
-    println!("{held:?} held; means {means:.5?} for {true_value:.5?}");
-    assert!(held.iter().all(|&held| 100 * held >= 92 * RUNS), "{held:?}");
+    println!("{covered_count:?} held; means {means:.5?} for {true_values:.5?}");
+    assert!(
+        covered_count
+            .iter()
+            .all(|&covered_count| 100 * covered_count >= 92 * RUNS),
+        "{covered_count:?}"
+    );
 }
 
 /// A cache whose key is read at the rate l and written at the rate m goes through cycles: a wait of
@@ -63,12 +68,12 @@ fn assert_covered(text: &str, sample: u32, true_value: [f64; 3]) {
 /// percentile is d ln(100 s).
 #[test]
 #[ignore = "slow: 2,500 trials"]
-fn intervals_contain_the_values_of_the_formula() {
+fn intervals_cover_closed_form_values() {
     const KEYS: u32 = 100_000;
     const TTL: f64 = 10.0;
     const FETCH: f64 = 0.01;
-    const READS_OF_A_CITY: f64 = 50.0;
-    const WRITES: f64 = 2.0;
+    const READ_RATE_PER_LOCATION: f64 = 50.0;
+    const WRITE_RATE: f64 = 2.0;
     let text = r#"
         duration = "24h"
         locations.own = { east = {}, west = {}, origin = {} }
@@ -97,9 +102,9 @@ fn intervals_contain_the_values_of_the_formula() {
     let mut waiting = 0.0;
     let mut fetches = 0.0;
     for rank in 1..=KEYS {
-        let share = 1.0 / (f64::from(rank) * harmonic);
-        let reads = share * READS_OF_A_CITY;
-        let writes = share * WRITES;
+        let popularity = 1.0 / (f64::from(rank) * harmonic);
+        let reads = popularity * READ_RATE_PER_LOCATION;
+        let writes = popularity * WRITE_RATE;
         let cycles = 1.0 / (1.0 / reads + FETCH + TTL);
 
         stale += cycles * reads * (TTL + (-writes * TTL).exp_m1() / writes);
@@ -107,15 +112,19 @@ fn intervals_contain_the_values_of_the_formula() {
         fetches += cycles;
     }
 
-    let p99 = FETCH * (100.0 * waiting / READS_OF_A_CITY).ln();
-    assert_covered(text, 5_000, [stale / READS_OF_A_CITY, p99, 2.0 * fetches]);
+    let p99 = FETCH * (100.0 * waiting / READ_RATE_PER_LOCATION).ln();
+    assert_covered(
+        text,
+        5_000,
+        [stale / READ_RATE_PER_LOCATION, p99, 2.0 * fetches],
+    );
 }
 
 /// The reference value comes from 40 full trials. They have over a hundred times the operations of
 /// a sampled run, so their error is a small part of its interval.
 #[test]
 #[ignore = "slow: 2,500 trials"]
-fn intervals_contain_the_values_of_full_trials() {
+fn intervals_cover_unsampled_values() {
     let text = r#"
         duration = "30min"
         network.jitter.exponential.mean = "10ms"
@@ -134,8 +143,8 @@ fn intervals_contain_the_values_of_full_trials() {
     "#;
 
     let settings = ["trials=40", "seed=0", r#"sample="off""#].map(str::to_owned);
-    let true_value = metrics_of(&load_with(text, &settings).cases[0]);
-    assert_covered(text, 5_000, true_value.map(|estimate| estimate.value));
+    let true_values = estimate_metrics(&load_with(text, &settings).cases[0]);
+    assert_covered(text, 5_000, true_values.map(|estimate| estimate.value));
 }
 
 /// A key that is written at the rate m rejects the share m / (1 + m) of its writes if it allows one
@@ -143,9 +152,9 @@ fn intervals_contain_the_values_of_full_trials() {
 /// and show a few rejections. Most rejections are on the others, of which the sample meets none.
 #[test]
 #[ignore = "slow: 125 trials"]
-fn the_interval_of_a_rare_event_allows_for_the_keys_that_are_absent() {
+fn rare_event_interval_accounts_for_unsampled_keys() {
     const KEYS: f64 = 1e8;
-    const WRITES: f64 = 300.0;
+    const WRITE_RATE: f64 = 300.0;
     const RUNS: u32 = 25;
     let text = r#"
         duration = "24h"
@@ -169,14 +178,17 @@ fn the_interval_of_a_rare_event_allows_for_the_keys_that_are_absent() {
     // K^(1−s) / (1 − s) + ζ(s), with ζ(0.4) = −1.135 and ζ(0.8) = −4.438.
     let sum = KEYS.powf(0.6) / 0.6 - 1.135;
     let sum_of_squares = KEYS.powf(0.2) / 0.2 - 4.438;
-    let rejected = WRITES * sum_of_squares / (sum * sum);
+    let rejection_rate = WRITE_RATE * sum_of_squares / (sum * sum);
 
-    let mut held = 0;
+    let mut covered_count = 0;
     for seed in 1..=RUNS {
-        let found = lab::run(&format!("seed = {seed}\n{text}"));
-        let failed = found.write("error_rate", "rate");
-        let (low, high) = failed.interval.expect("five trials have an interval");
-        held += u32::from((low..=high).contains(&rejected));
+        let results = lab::run(&format!("seed = {seed}\n{text}"));
+        let error_rate = results.write("error_rate", "rate");
+        let (low, high) = error_rate.interval.expect("five trials have an interval");
+        covered_count += u32::from((low..=high).contains(&rejection_rate));
     }
-    assert!(100 * held >= 92 * RUNS, "{held} of {RUNS} have {rejected}");
+    assert!(
+        100 * covered_count >= 92 * RUNS,
+        "{covered_count} of {RUNS} have {rejection_rate}"
+    );
 }

@@ -1,13 +1,13 @@
 //! Followed writes and probes estimate the same in a sample as in a full run.
 
-use edgelag_experiment::{Check, Doubt, Status};
-use edgelag_test_support::sample_comparison::Comparison;
+use edgelag_experiment::{Check, InconclusiveReason, Status};
+use edgelag_test_support::sample_comparison::SamplingComparison;
 
 use crate::flows::check;
 
 const SAMPLE: u32 = 20_000;
 /// The width of a bucket of a histogram.
-const SLACK: f64 = 0.002;
+const TOLERANCE: f64 = 0.002;
 
 /// Each trial has 100,000 operations, of which a sample simulates about a fifth. Writes to hot keys
 /// meet an entry in every cache, and those to the others mostly none. So unweighted times are far
@@ -37,17 +37,17 @@ const QUORUM: &str = "replication.quorum = { r = 1, w = 1 }";
 
 #[test]
 #[ignore = "slow"]
-fn times_behind_caches_are_those_of_the_full_traffic() {
+fn sampled_cache_staleness_matches_full_run() {
     for caches in [
         "cache.edge.ttl = '2s'",
         "cache = { edge.ttl = '2s', upper = { ttl = '2s', at = ['IAD'] } }",
         "cache.edge = { ttl = '2s', purge.loss = 0.3 }",
     ] {
-        let runs = Comparison::run(&scenario(&format!("{QUORUM}\n{caches}")), SAMPLE);
+        let runs = SamplingComparison::run(&scenario(&format!("{QUORUM}\n{caches}")), SAMPLE);
         for stat in ["mean", "p50"] {
-            runs.assert_alike(stat, SLACK, |run| run.read("staleness", stat));
+            runs.assert_agree(stat, TOLERANCE, |run| run.read("staleness", stat));
         }
-        runs.assert_alike("probes", SLACK, |run| {
+        runs.assert_agree("probes", TOLERANCE, |run| {
             run.fresh_at("probe", "elsewhere", 1.0)
         });
     }
@@ -55,20 +55,20 @@ fn times_behind_caches_are_those_of_the_full_traffic() {
 
 #[test]
 #[ignore = "slow"]
-fn times_of_a_quorum_are_those_of_the_full_traffic() {
-    let runs = Comparison::run(&scenario(QUORUM), SAMPLE);
+fn sampled_quorum_staleness_matches_full_run() {
+    let runs = SamplingComparison::run(&scenario(QUORUM), SAMPLE);
 
-    runs.assert_alike("mean", SLACK, |run| run.read("staleness", "mean"));
-    runs.assert_alike("thresholds", SLACK, |run| {
+    runs.assert_agree("mean", TOLERANCE, |run| run.read("staleness", "mean"));
+    runs.assert_agree("thresholds", TOLERANCE, |run| {
         run.read("fresh_at_commit", "rate")
     });
-    runs.assert_alike("probes", SLACK, |run| {
+    runs.assert_agree("probes", TOLERANCE, |run| {
         run.fresh_at("probe", "elsewhere", 0.0)
     });
 }
 
 /// Checks a threshold in two sampled trials, with edge caches in front of the store.
-fn check_in_sample(threshold: &str, store: &str) -> Check {
+fn check_sampled(threshold: &str, store: &str) -> Check {
     let store = format!("{store}\ncache.edge.ttl = '2s'");
     let text = scenario(&store).replace("trials = 20", "trials = 2");
     check(threshold, &format!("sample = {SAMPLE}\n{text}"))
@@ -78,24 +78,31 @@ fn check_in_sample(threshold: &str, store: &str) -> Check {
 /// of two trials hardly show that, and a sample must not rule it out. Without such misses, entries
 /// of 2 s and delays of less than a second keep any old value below 5 s.
 #[test]
-fn a_sample_proves_only_maxima_that_hold_for_all_traffic() {
-    let missing = "replication.stores = { ack = 'first', read = 'nearest', \
+fn sampled_max_passes_only_if_guaranteed() {
+    let lossy_store = "replication.stores = { ack = 'first', read = 'nearest', \
                    repair = { missed = 1e-6, crawler = '1min' } }";
 
     assert_eq!(
-        check_in_sample("staleness.max < 5s", QUORUM).status,
+        check_sampled("staleness.max < 5s", QUORUM).status,
         Status::Pass
     );
     assert_eq!(
-        check_in_sample("staleness.max < 1s", missing).status,
+        check_sampled("staleness.max < 1s", lossy_store).status,
         Status::Fail
     );
     assert_eq!(
-        check_in_sample("staleness.max < 65s", missing).status,
+        check_sampled("staleness.max < 65s", lossy_store).status,
         Status::Pass
     );
 
-    let open = check_in_sample("staleness.max < 5s", missing);
-    assert_eq!(open.doubt, Some(Doubt::NotGuaranteed));
-    assert!(open.value.is_ok_and(|longest| longest.is_at_least));
+    let inconclusive_check = check_sampled("staleness.max < 5s", lossy_store);
+    assert_eq!(
+        inconclusive_check.inconclusive_reason,
+        Some(InconclusiveReason::NotGuaranteed)
+    );
+    assert!(
+        inconclusive_check
+            .value
+            .is_ok_and(|longest| longest.is_lower_bound)
+    );
 }

@@ -3,15 +3,15 @@
 
 use indoc::indoc;
 
-use edgelag_experiment::{Doubt, Lack, Missing, Status};
+use edgelag_experiment::{InconclusiveReason, MissingReason, Status, UntestedReason};
 use edgelag_model::case::MetricKey;
-use edgelag_test_support::assessed::{assess, assess_all, check, check_of, value_of};
-use edgelag_test_support::fixtures::thresholds::{EXACT, requiring, with_cache};
+use edgelag_test_support::assessed::{assess, assess_all, check, check_for, metric_value};
+use edgelag_test_support::fixtures::thresholds::{EXACT, with_cache, with_thresholds};
 use edgelag_test_support::scenario_text::SMALL;
 
 /// By hand: each operation takes 80 ms, and there are 40 in a second.
 #[test]
-fn exact_values_meet_or_miss_their_thresholds() {
+fn exact_values_pass_or_fail() {
     let expected = [
         ("read.p99 < 81ms", Status::Pass),
         ("read.p99 <= 79ms", Status::Fail),
@@ -29,7 +29,7 @@ fn exact_values_meet_or_miss_their_thresholds() {
     for (check, (threshold, status)) in assessment.checks.iter().zip(expected) {
         assert_eq!(check.status, status, "{threshold}");
     }
-    assert!((assessment.checks[0].used - 80.0 / 81.0).abs() < 0.002);
+    assert!((assessment.checks[0].limit_usage - 80.0 / 81.0).abs() < 0.002);
     assert_eq!(
         assessment.tightest().unwrap().threshold.text,
         "throughput > 45/s"
@@ -53,24 +53,28 @@ fn one_trial_decides_only_by_bounds() {
 }
 
 #[test]
-fn a_limit_within_the_interval_is_inconclusive_on_either_side_of_the_value() {
-    let rate = value_of(&check("stale_rate < 90%", SMALL)).value();
+fn limit_inside_interval_is_inconclusive() {
+    let rate = metric_value(&check("stale_rate < 90%", SMALL)).value();
     for factor in [0.98, 1.02] {
-        let close = check(&format!("stale_rate < {}", rate * factor), SMALL);
-        assert_eq!(close.doubt, Some(Doubt::TooFewSamples), "{factor}");
+        let close_call = check(&format!("stale_rate < {}", rate * factor), SMALL);
+        assert_eq!(
+            close_call.inconclusive_reason,
+            Some(InconclusiveReason::TooFewSamples),
+            "{factor}"
+        );
     }
 }
 
 /// Entries last 2 s, and their fetches less than a second. Latencies have no derived bound.
 #[test]
-fn a_maximum_passes_only_by_its_bound() {
+fn max_passes_only_with_analytical_bound() {
     let cached = with_cache(EXACT, "2s");
-    let longest = value_of(&check("staleness.max < 9s", &cached)).value();
+    let observed_max = metric_value(&check("staleness.max < 9s", &cached)).value();
 
     for (threshold, status) in [
         ("staleness.max < 3s".to_owned(), Status::Pass),
         (
-            format!("staleness.max < {}s", longest + 1e-6),
+            format!("staleness.max < {}s", observed_max + 1e-6),
             Status::Inconclusive,
         ),
         ("staleness.max < 1s".to_owned(), Status::Fail),
@@ -82,31 +86,34 @@ fn a_maximum_passes_only_by_its_bound() {
 
 /// A read is stale only within a microsecond after a write, so none is.
 #[test]
-fn zero_passes_only_if_the_configuration_guarantees_it() {
+fn zero_passes_only_if_guaranteed() {
     let cached = with_cache(&EXACT.replace("80ms", "0ms"), "1us");
     let none_seen = check("stale_rate == 0", &cached);
 
-    assert_eq!(value_of(&none_seen).value(), 0.0);
-    assert_eq!(none_seen.doubt, Some(Doubt::NotGuaranteed));
+    assert_eq!(metric_value(&none_seen).value(), 0.0);
+    assert_eq!(
+        none_seen.inconclusive_reason,
+        Some(InconclusiveReason::NotGuaranteed)
+    );
     assert_eq!(check("stale_rate < 5%", &cached).status, Status::Pass);
 }
 
 /// The link is slow for 1 s of 400, which the whole run hardly shows.
 #[test]
-fn latency_must_hold_during_a_fault() {
+fn latency_is_checked_during_fault() {
     let text = EXACT.replace("41s", "401s")
         + "[fault.slow]\nwhat.link-slow = { from = 'SIN', to = 'IAD', added = '300ms' }\n\
            start = '100s'\nfor = '1s'";
 
     for stat in ["mean", "p50", "p90"] {
-        let usual = check(&format!("read.{stat} < 100ms"), &text);
-        assert_eq!(usual.status, Status::Fail, "{stat}");
+        let result = check(&format!("read.{stat} < 100ms"), &text);
+        assert_eq!(result.status, Status::Fail, "{stat}");
     }
 }
 
 /// With a timeout, 480 writes without a failure only bound the rate by 3 / 480.
 #[test]
-fn what_cannot_fail_needs_no_samples() {
+fn infallible_operations_need_no_samples() {
     assert_eq!(
         assess(&["error_rate < 0.001%"], EXACT).status(),
         Status::Pass
@@ -114,8 +121,11 @@ fn what_cannot_fail_needs_no_samples() {
 
     let with_timeout = EXACT.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
     let assessment = assess(&["error_rate < 0.1%"], &with_timeout);
-    let check = check_of(&assessment, MetricKey::WRITE_ERROR_RATE);
-    assert_eq!(check.doubt, Some(Doubt::TooFewSamples));
+    let check = check_for(&assessment, MetricKey::WRITE_ERROR_RATE);
+    assert_eq!(
+        check.inconclusive_reason,
+        Some(InconclusiveReason::TooFewSamples)
+    );
 }
 
 /// One trial of 40 s with 16,000 reads without failures or stale reads. But no fault occurred; it
@@ -123,7 +133,7 @@ fn what_cannot_fail_needs_no_samples() {
 /// availability is above 1 − (1 − 0.05^(1/2)) = 22%. Nothing was written either, so no read could
 /// be stale.
 #[test]
-fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
+fn uneventful_trial_proves_neither_availability_nor_freshness() {
     let writers = indoc! {"
         [client.writers]
         at = 'SIN'
@@ -145,7 +155,7 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         .replace("mix = { read = 0.9, write = 0.1 }", "")
         .replace("40/s", "400/s");
 
-    for (more, threshold, status) in [
+    for (extra_toml, threshold, status) in [
         ("", "error_rate <= 0.1%", Status::Pass),
         (fault, "error_rate <= 0.1%", Status::Inconclusive),
         (fault, "error_rate < 80%", Status::Pass),
@@ -153,27 +163,34 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         (fault, "stale_rate < 1%", Status::Inconclusive),
         (&cached_writes, "stale_rate < 1%", Status::Inconclusive),
     ] {
-        let found = check(threshold, &format!("{reads}{more}")).status;
-        assert_eq!(found, status, "{threshold} with {more}");
+        let actual = check(threshold, &format!("{reads}{extra_toml}")).status;
+        assert_eq!(actual, status, "{threshold} with {extra_toml}");
     }
 }
 
 #[test]
-fn a_threshold_without_a_value_is_inconclusive_and_says_why() {
+fn missing_value_is_inconclusive_with_reason() {
     let expected = [
-        ("cost < 5 USD", Missing::NoPrice),
-        ("utilization < 50%", Missing::NotSimulated),
-        ("hit_ratio > 1%", Missing::NotSimulated),
+        ("cost < 5 USD", MissingReason::NoPrice),
+        ("utilization < 50%", MissingReason::NotSimulated),
+        ("hit_ratio > 1%", MissingReason::NotSimulated),
         (
             "read_your_writes_violations == 0",
-            Missing::Untested(Lack::Provocation),
+            MissingReason::Untested(UntestedReason::NotExercised),
         ),
-        ("lost_writes == 0", Missing::Untested(Lack::Provocation)),
+        (
+            "lost_writes == 0",
+            MissingReason::Untested(UntestedReason::NotExercised),
+        ),
     ];
     let assessment = assess(&expected.map(|(threshold, _)| threshold), EXACT);
 
-    for (check, (threshold, missing)) in assessment.checks.iter().zip(expected) {
-        assert_eq!(check.doubt, Some(Doubt::NoValue(missing)), "{threshold}");
+    for (check, (threshold, reason)) in assessment.checks.iter().zip(expected) {
+        assert_eq!(
+            check.inconclusive_reason,
+            Some(InconclusiveReason::NoValue(reason)),
+            "{threshold}"
+        );
     }
     assert_eq!(assessment.status(), Status::Inconclusive);
 }
@@ -192,7 +209,7 @@ arrivals.poisson = "60/s"
 
 /// By hand: the namespaces take 80 and 0 ms, and have 40 and 60 operations a second.
 #[test]
-fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
+fn latency_uses_worst_namespace_but_load_and_cost_sum() {
     let thresholds = [
         "read.p50 < 50ms",
         "read{namespace=near}.p50 < 50ms",
@@ -204,12 +221,12 @@ fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
     let checks = assess(&thresholds, &format!("{EXACT}{SECOND_NAMESPACE}")).checks;
 
     assert_eq!(checks[0].status, Status::Fail);
-    assert_eq!(value_of(&checks[0]).namespace.as_deref(), Some("kv"));
+    assert_eq!(metric_value(&checks[0]).namespace.as_deref(), Some("kv"));
     assert_eq!(checks[1].status, Status::Pass);
-    assert!((value_of(&checks[2]).value() - 100.0).abs() < 3.0);
+    assert!((metric_value(&checks[2]).value() - 100.0).abs() < 3.0);
     assert_eq!(
         checks[3].value,
-        Err(Missing::NoPrice),
+        Err(MissingReason::NoPrice),
         "a part of the bill is unknown"
     );
     assert_eq!(checks[4].status, Status::Pass);
@@ -219,7 +236,7 @@ fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
 /// By hand: a write takes one round trip of 80 ms and an update two. One in four of them is an
 /// update, so together their median is 80 ms, their p90 160 ms and their mean 100 ms.
 #[test]
-fn writes_and_updates_together_are_the_writes() {
+fn write_metrics_include_updates() {
     let text = EXACT.replace("read = 0.9, write = 0.1", "write = 0.75, update = 0.25");
     let checks = assess(
         &["write.p50 < 1s", "write.p90 < 1s", "write.mean < 1s"],
@@ -229,7 +246,7 @@ fn writes_and_updates_together_are_the_writes() {
 
     for (check, seconds) in checks.iter().zip([0.08, 0.16, 0.1]) {
         assert!(
-            (value_of(check).value() - seconds).abs() < 0.002,
+            (metric_value(check).value() - seconds).abs() < 0.002,
             "{check:?}"
         );
     }
@@ -238,7 +255,7 @@ fn writes_and_updates_together_are_the_writes() {
 /// Paris is near London, and Melbourne near Sydney, but either is more than 16,000 km from the
 /// other location: over 160 ms there and back at the speed of light in fibre.
 #[test]
-fn the_worst_city_counts() {
+fn worst_location_decides_verdict() {
     let text = r#"trials = 3
 duration = "60s"
 locations.edges = ["London", "Sao Paulo", "Sydney"]
@@ -255,7 +272,7 @@ arrivals.poisson = "30/s"
 [sweep]
 "namespace.kv.replicas" = [["Paris"], ["Melbourne"]]
 "#;
-    let assessments = assess_all(&requiring(
+    let assessments = assess_all(&with_thresholds(
         &["latency{op=read,location=each}.p99 < 150ms"],
         text,
     ));
@@ -263,29 +280,32 @@ arrivals.poisson = "30/s"
     for assessment in &assessments {
         assert_eq!(assessment.checks.len(), 1);
         assert_eq!(assessment.status(), Status::Fail);
-        assert!(value_of(&assessment.checks[0]).value() > 0.16);
+        assert!(metric_value(&assessment.checks[0]).value() > 0.16);
     }
     assert_eq!(
-        value_of(&assessments[0].checks[0]).location.as_deref(),
+        metric_value(&assessments[0].checks[0]).location.as_deref(),
         Some("SYD")
     );
 }
 
 /// SIN cannot reach the replica within the timeout, so it has no latency.
 #[test]
-fn a_location_without_responses_does_not_pass_a_threshold() {
+fn location_without_responses_is_inconclusive() {
     let text = EXACT
         .replace("keys.count = 5", "keys.count = 5\ntimeout = '50ms'")
         .replace(r#"at = "SIN""#, "at = ['IAD', 'SIN']");
 
     let check = check("read{location=each}.p99 < 90ms", &text);
-    assert_eq!(check.doubt, Some(Doubt::NoValue(Missing::NoResponses)));
+    assert_eq!(
+        check.inconclusive_reason,
+        Some(InconclusiveReason::NoValue(MissingReason::NoResponses))
+    );
 }
 
 /// By hand: one server needs 5 ms for a read, so 190 and 210 reads a second load it to 95 and 105%.
 #[test]
 #[ignore = "slow"]
-fn only_a_queue_that_grows_without_bound_fails_by_itself() {
+fn only_unstable_queue_fails_automatically() {
     let text = r#"trials = 3
 duration = "300s"
 [namespace.kv]
@@ -314,7 +334,7 @@ arrivals.poisson = "100/s"
 /// Workers KV accepts no TTL below 30 s (`limits.min_ttl` of the preset). With 4 s, nothing stays
 /// stale for 20 s, so only the limit of the system rules that case out.
 #[test]
-fn a_setting_that_the_system_does_not_allow_misses() {
+fn forbidden_setting_fails() {
     let text = r#"extends = "cards/workers-kv.toml"
 trials = 2
 duration = "100s"
@@ -327,7 +347,7 @@ mix = { read = 0.97, write = 0.03 }
 keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]
 values = ["4s", "30s"]
 "#;
-    let [short, long] = assess_all(&requiring(&["staleness.max < 20s"], text))
+    let [short, long] = assess_all(&with_thresholds(&["staleness.max < 20s"], text))
         .try_into()
         .unwrap();
 
@@ -343,7 +363,7 @@ values = ["4s", "30s"]
 /// threshold.
 #[test]
 #[ignore = "slow"]
-fn the_slowest_system_misses_even_in_a_short_run() {
+fn slowest_system_fails_even_in_short_run() {
     let text = r#"trials = 3
 duration = "70s"
 locations.edges = ["IAD", "FRA", "NRT"]
@@ -356,7 +376,7 @@ namespace = "kv"
 arrivals.poisson = "100/s"
 mix = { read = 0.9, write = 0.1 }
 "#;
-    let assessments = assess_all(&requiring(&["staleness.p99 < 5s"], text));
+    let assessments = assess_all(&with_thresholds(&["staleness.p99 < 5s"], text));
 
     assert_eq!(assessments[0].checks[0].status, Status::Fail);
     assert_eq!(assessments[1].checks[0].status, Status::Pass);
@@ -364,7 +384,7 @@ mix = { read = 0.9, write = 0.1 }
 
 /// Caches keep old values for an hour. A run of 41 s cannot see that, but knows the bound.
 #[test]
-fn old_values_that_outlast_the_run_are_checked_by_their_bound() {
+fn staleness_longer_than_run_uses_analytical_bound() {
     let text = format!("start = 'cold'\n{}", with_cache(EXACT, "1h"));
     for (threshold, status) in [
         ("staleness.max < 2h", Status::Pass),
@@ -396,7 +416,7 @@ start = "30s"
 /// Real systems lose writes if a primary is cut off and replaced: 56% in Jepsen's test of Redis
 /// Sentinel, and those of 43 s in GitHub's incident of October 2018.
 #[test]
-fn a_threshold_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
+fn partitioned_primary_fails_lost_writes_threshold() {
     for (location, status) in [("IAD", Status::Fail), ("FRA", Status::Inconclusive)] {
         let text = format!("{PRIMARY}what.partition.at = ['{location}']\nfor = '43s'");
         assert_eq!(check("lost_writes == 0", &text).status, status);
@@ -405,30 +425,30 @@ fn a_threshold_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
 
 /// Both namespaces are uncached, with 36 and 60 reads a second.
 #[test]
-fn origin_requests_are_a_sum() {
+fn origin_requests_sum_across_namespaces() {
     let check = check(
         "origin_requests < 80/s",
         &format!("{EXACT}{SECOND_NAMESPACE}"),
     );
     assert_eq!(check.status, Status::Fail);
-    assert!((value_of(&check).value() - 96.0).abs() < 4.0);
+    assert!((metric_value(&check).value() - 96.0).abs() < 4.0);
 }
 
 #[test]
-fn a_location_where_everything_fails_has_no_throughput() {
+fn partitioned_location_has_zero_throughput() {
     let text = EXACT.replace(r#"at = "SIN""#, r#"at = ["SIN", "IAD"]"#)
         + "[fault.split]\nwhat.partition.at = 'SIN'";
 
     for location in ["each", "SIN"] {
         let check = check(&format!("throughput{{location={location}}} > 10/s"), &text);
         assert_eq!(check.status, Status::Fail, "{location}");
-        assert_eq!(value_of(&check).value(), 0.0);
+        assert_eq!(metric_value(&check).value(), 0.0);
     }
 }
 
 /// Only updates can conflict, so their own share of conflicts exceeds that of all writes.
 #[test]
-fn the_causes_of_write_errors_add_up() {
+fn write_error_causes_sum_to_total() {
     let text = EXACT
         .replace("read = 0.9, write = 0.1", "write = 0.5, update = 0.5")
         .replace(
@@ -438,13 +458,16 @@ fn the_causes_of_write_errors_add_up() {
     let thresholds = ["write.error_rate < 99%", "write.error_rate.conflict < 99%"];
     let checks = assess(&thresholds, &text).checks;
 
-    assert!(value_of(&checks[0]).value() > 0.1);
-    assert_eq!(value_of(&checks[0]).value(), value_of(&checks[1]).value());
+    assert!(metric_value(&checks[0]).value() > 0.1);
+    assert_eq!(
+        metric_value(&checks[0]).value(),
+        metric_value(&checks[1]).value()
+    );
 }
 
 /// The leader is the second node, and serves 160 operations of 4 ms each second.
 #[test]
-fn a_location_stands_for_its_busiest_node() {
+fn location_utilization_uses_busiest_node() {
     let text = indoc! {"
         trials = 3
         duration = '30s'
@@ -462,5 +485,5 @@ fn a_location_stands_for_its_busiest_node() {
 
     let check = check("utilization{location=Frankfurt}.rate < 30%", text);
     assert_eq!(check.status, Status::Fail);
-    assert!((value_of(&check).value() - 0.64).abs() < 0.03);
+    assert!((metric_value(&check).value() - 0.64).abs() < 0.03);
 }

@@ -4,21 +4,21 @@ use indoc::indoc;
 
 use edgelag_experiment::{Check, Status};
 use edgelag_model::case::{MetricKey, Phase, Stage};
-use edgelag_test_support::assessed::{assess, check, value_of};
-use edgelag_test_support::fixtures::thresholds::{EXACT, requiring};
+use edgelag_test_support::assessed::{assess, check, metric_value};
+use edgelag_test_support::fixtures::thresholds::{EXACT, with_thresholds};
 use edgelag_test_support::incidents::{BURST, OUTAGE};
 use edgelag_test_support::lab;
 
 #[track_caller]
-fn assert_between(check: &Check, least: f64, most: f64) {
-    let value = value_of(check).value();
-    assert!((least..=most).contains(&value), "{check:?}");
+fn assert_between(check: &Check, min: f64, max: f64) {
+    let value = metric_value(check).value();
+    assert!((min..=max).contains(&value), "{check:?}");
 }
 
 /// By hand: reads wait for the replica up to their timeout of 5 s, so at least those of 55 s fail.
 /// That is 92% of the fault, or 550 reads.
 #[test]
-fn failures_are_those_during_the_fault() {
+fn failures_are_measured_during_fault() {
     let thresholds = [
         "read.error_rate < 1%",
         "error_rate{during=outage} < 1%",
@@ -31,7 +31,10 @@ fn failures_are_those_during_the_fault() {
     for check in &checks[..2] {
         assert_eq!(check.status, Status::Fail);
         assert_between(check, 55.0 / 60.0, 0.946);
-        assert_eq!(value_of(check).phase, Some(Phase::for_all(Stage::During)));
+        assert_eq!(
+            metric_value(check).phase,
+            Some(Phase::for_all(Stage::During))
+        );
     }
 
     assert_eq!(checks[2].status, Status::Pass);
@@ -45,7 +48,7 @@ fn failures_are_those_during_the_fault() {
 /// A slow link fails no read. Over both faults, only 55 / 660 = 8% of the reads fail.
 #[test]
 #[ignore = "slow"]
-fn the_worst_fault_counts_unless_a_threshold_names_one() {
+fn threshold_defaults_to_worst_fault() {
     let slow = indoc! {"
         [fault.slow]
         what.link-slow = { from = 'IAD', to = 'FRA', added = '1ms' }
@@ -59,17 +62,21 @@ fn the_worst_fault_counts_unless_a_threshold_names_one() {
         Status::Pass
     );
 
-    let of_worst = check("error_rate < 20%", &text);
-    assert_eq!(of_worst.status, Status::Fail);
+    let worst_fault = check("error_rate < 20%", &text);
+    assert_eq!(worst_fault.status, Status::Fail);
     assert_eq!(
-        value_of(&of_worst).phase.as_ref().unwrap().to_string(),
+        metric_value(&worst_fault)
+            .phase
+            .as_ref()
+            .unwrap()
+            .to_string(),
         "during:outage"
     );
 }
 
 /// The outages take a sixth of the time, and in these trials none meets the peak.
 #[test]
-fn a_peak_does_not_hide_random_outages() {
+fn peak_does_not_hide_random_outages() {
     let incidents = indoc! {"
         [fault.outage]
         what.site-down.at = 'IAD'
@@ -83,7 +90,7 @@ fn a_peak_does_not_hide_random_outages() {
     let text = format!("{}{incidents}", EXACT.replace("41s", "300s"));
 
     assert_eq!(
-        value_of(&check("error_rate{during=sale} == 0", &text)).value(),
+        metric_value(&check("error_rate{during=sale} == 0", &text)).value(),
         0.0
     );
     assert_eq!(check("error_rate == 0", &text).status, Status::Fail);
@@ -92,7 +99,7 @@ fn a_peak_does_not_hide_random_outages() {
 /// Normally 6 of 7 reads hit. Nothing refills the cache during the outage, so that ratio falls
 /// linearly to zero over one TTL, for a mean of 3/7.
 #[test]
-fn the_hit_ratio_is_checked_during_a_fault() {
+fn hit_ratio_is_checked_during_fault() {
     let text = OUTAGE.replace(
         "keys.count = 100",
         "keys.count = 100\ncache.edge.ttl = '60s'",
@@ -104,13 +111,13 @@ fn the_hit_ratio_is_checked_during_a_fault() {
 
 /// The fault fails all reads for a minute, which is less than 1% of the run.
 #[test]
-fn a_threshold_for_a_city_is_checked_during_the_fault() {
+fn location_threshold_is_checked_during_fault() {
     let during_fault = check("error_rate{location=FRA} < 2%", OUTAGE);
     assert_eq!(during_fault.status, Status::Fail);
 }
 
 #[test]
-fn invalid_periods_are_refused() {
+fn rejects_invalid_periods() {
     for (threshold, expected) in [
         ("error_rate{during=outrage} < 1%", "did you mean `outage`?"),
         (
@@ -124,15 +131,15 @@ fn invalid_periods_are_refused() {
         ("lost_writes < 1%", "a count per incident"),
         ("hit_ratio{tier=uper} > 1%", "did you mean `upper`?"),
     ] {
-        let said = lab::try_load(&requiring(&[threshold], OUTAGE), "").unwrap_err();
-        assert!(said.contains(expected), "{said}");
+        let error = lab::try_load(&with_thresholds(&[threshold], OUTAGE), "").unwrap_err();
+        assert!(error.contains(expected), "{error}");
     }
 }
 
 /// By hand: for 60 s, 400 reads a second of 5 ms each are twice what one server can do, so half
 /// of them are rejected.
 #[test]
-fn the_load_of_servers_is_that_of_the_peak() {
+fn utilization_is_measured_during_peak() {
     let thresholds = [
         "utilization < 80%",
         "utilization{during=sale} < 80%",
@@ -144,6 +151,6 @@ fn the_load_of_servers_is_that_of_the_peak() {
     assert_between(&checks[1], 1.97, 2.03);
     assert_between(&checks[2], 0.485, 0.515);
 
-    assert_eq!(checks[0].threshold.selection.metric, MetricKey::UTILIZATION);
+    assert_eq!(checks[0].threshold.selector.metric, MetricKey::UTILIZATION);
     assert_eq!(checks[0].status, Status::Fail);
 }

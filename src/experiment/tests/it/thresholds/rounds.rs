@@ -2,39 +2,51 @@
 
 use indoc::formatdoc;
 
-use edgelag_experiment::{Assessment, CaseTrials, Missing, Plan, Standing, Status, next_round};
+use edgelag_experiment::{
+    Assessment, CaseTrials, InterimResult, MissingReason, Status, TrialPlan, next_round,
+};
 use edgelag_sim::{Execution, run_trial};
 use edgelag_stats::InterimAnalyses;
-use edgelag_test_support::fixtures::thresholds::{TTL, requiring};
+use edgelag_test_support::fixtures::thresholds::{TTL, with_thresholds};
 use edgelag_test_support::lab;
 
 /// Runs rounds until no case needs more, and assesses each case with the trials that it got.
 fn search(thresholds: &[&str], text: &str) -> Vec<Assessment> {
-    let scenario = lab::load(&requiring(thresholds, text));
+    let scenario = lab::load(&with_thresholds(thresholds, text));
     let cases = &scenario.cases;
-    let execution = Execution::Direct;
-    let plan = Plan { cases, execution };
-    let mut outcomes: Vec<_> = cases.iter().map(|it| CaseTrials::new(it, &plan)).collect();
+    let execution = Execution::Partitioned;
+    let plan = TrialPlan { cases, execution };
+    let mut all_trials: Vec<_> = cases
+        .iter()
+        .map(|case| CaseTrials::new(case, &plan))
+        .collect();
 
     let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.pilot()).collect();
     loop {
-        for (outcome, count) in outcomes.iter_mut().zip(counts) {
-            outcome.analyses = InterimAnalyses::new(outcome.case.rounds.totals().count() as u32);
-            for trial in outcome.trials.len() as u32..count {
-                let observations = run_trial(outcome.case, trial, execution, 1, &|_| true);
-                outcome.add(trial, observations.unwrap());
+        for (case_trials, count) in all_trials.iter_mut().zip(counts) {
+            case_trials.analyses =
+                InterimAnalyses::new(case_trials.case.rounds.totals().count() as u32);
+            for trial in case_trials.trials.len() as u32..count {
+                let result = run_trial(case_trials.case, trial, execution, 1, &|_| true);
+                case_trials.insert(trial, result.unwrap());
             }
         }
 
-        let standings: Vec<Standing> = outcomes.iter().map(Standing::new).collect();
-        match next_round(&scenario, &standings) {
+        let interim_results: Vec<InterimResult> =
+            all_trials.iter().map(InterimResult::new).collect();
+        match next_round(&scenario, &interim_results) {
             Some(next) => counts = next,
-            None => return standings.into_iter().map(|it| it.assessment).collect(),
+            None => {
+                return interim_results
+                    .into_iter()
+                    .map(|result| result.assessment)
+                    .collect();
+            }
         }
     }
 }
 
-fn trials(cases: &[Assessment]) -> Vec<u32> {
+fn trial_counts(cases: &[Assessment]) -> Vec<u32> {
     cases.iter().map(|case| case.trials).collect()
 }
 
@@ -43,42 +55,46 @@ fn statuses(cases: &[Assessment]) -> Vec<Status> {
 }
 
 /// [`TTL`] with a small budget instead of a number of trials.
-fn ttls() -> String {
+fn ttl_sweep() -> String {
     TTL.replace("trials = 16", "effort = 0.05")
 }
 
 /// The shares of stale reads are 3.2, 7.5, 15.6, 29.3 and 48.6%, with 2/9 fetches a second in the
 /// third case.
 #[test]
-fn an_easy_question_ends_after_the_first_round() {
-    let cases = search(&["stale_rate < 22%"], &ttls());
+fn clear_verdicts_stop_after_first_round() {
+    let cases = search(&["stale_rate < 22%"], &ttl_sweep());
 
     assert_eq!(statuses(&cases)[..3], [Status::Pass; 3]);
     assert_eq!(statuses(&cases)[3..], [Status::Fail; 2]);
-    assert_eq!(trials(&cases)[3..], [10, 10]);
-    assert_eq!(trials(&cases)[..2], [10, 10]);
+    assert_eq!(trial_counts(&cases)[3..], [10, 10]);
+    assert_eq!(trial_counts(&cases)[..2], [10, 10]);
 
     let fetches = cases[2].objective_value().unwrap().value();
     assert!((fetches / (2.0 / 9.0) - 1.0).abs() < 0.02, "{fetches}");
 }
 
 #[test]
-fn only_the_case_with_a_close_call_spends_its_budget() {
-    let cases = search(&["stale_rate < 15.63%"], &ttls());
-    let budget = lab::load(&ttls()).cases[2].rounds.last();
+fn only_borderline_case_exhausts_budget() {
+    let cases = search(&["stale_rate < 15.63%"], &ttl_sweep());
+    let budget = lab::load(&ttl_sweep()).cases[2].rounds.last();
 
     assert_eq!(cases[2].status(), Status::Inconclusive);
     assert!(budget > 100, "{budget}");
-    assert_eq!(trials(&cases), [10, 10, budget, 10, 10]);
+    assert_eq!(trial_counts(&cases), [10, 10, budget, 10, 10]);
 }
 
 #[test]
-fn a_maximum_that_no_trial_can_decide_ends_early() {
-    let cases = search(&["read.max < 1s"], &ttls());
-    let budget = lab::load(&ttls()).cases[0].rounds.last();
+fn undecidable_max_stops_early() {
+    let cases = search(&["read.max < 1s"], &ttl_sweep());
+    let budget = lab::load(&ttl_sweep()).cases[0].rounds.last();
 
     assert_eq!(statuses(&cases), [Status::Inconclusive; 5]);
-    assert!(trials(&cases).iter().all(|&trials| trials <= budget / 8));
+    assert!(
+        trial_counts(&cases)
+            .iter()
+            .all(|&trials| trials <= budget / 8)
+    );
 }
 
 /// Two locations, and a hub without users between them. Nine of ten reads come from FRA.
@@ -113,7 +129,7 @@ east = ["SIN"]
 "#;
 
 /// The value of the objective in each case, in whole milliseconds.
-fn milliseconds(cases: &[Assessment]) -> Vec<f64> {
+fn objective_millis(cases: &[Assessment]) -> Vec<f64> {
     cases
         .iter()
         .map(|case| case.objective_value().unwrap().value())
@@ -124,21 +140,21 @@ fn milliseconds(cases: &[Assessment]) -> Vec<f64> {
 /// By hand: the slower location waits 100, 60 and 100 ms; the faster one 0, 50 and 0 ms; the mean
 /// reader 10, 51 and 90 ms.
 #[test]
-fn the_worst_city_is_the_objective() {
+fn objective_uses_worst_location() {
     let lowest = search(&[], HUB);
-    assert_eq!(milliseconds(&lowest), [100.0, 60.0, 100.0]);
+    assert_eq!(objective_millis(&lowest), [100.0, 60.0, 100.0]);
 
     let highest = search(&[], &HUB.replace("minimize", "maximize"));
-    assert_eq!(milliseconds(&highest), [0.0, 50.0, 0.0]);
+    assert_eq!(objective_millis(&highest), [0.0, 50.0, 0.0]);
 
     let overall = search(&[], &HUB.replace(r#"{location="each"}"#, ""));
-    assert!(milliseconds(&overall).is_sorted());
+    assert!(objective_millis(&overall).is_sorted());
 }
 
 /// If SIN is cut off, no case serves both locations. The latency of the other location is no
 /// objective.
 #[test]
-fn a_location_without_responses_leaves_the_objective_unknown() {
+fn location_without_responses_leaves_objective_unknown() {
     let text = formatdoc! {"
         {HUB}[fault.cut]
         what.partition.at = ['SIN']
@@ -150,7 +166,7 @@ fn a_location_without_responses_leaves_the_objective_unknown() {
     for case in search(&[], &text) {
         assert_eq!(
             case.objective,
-            Some(Err(Missing::NoResponses)),
+            Some(Err(MissingReason::NoResponses)),
             "{}",
             case.case
         );
@@ -160,7 +176,7 @@ fn a_location_without_responses_leaves_the_objective_unknown() {
 /// All keys are overwritten while a link is slow. With a TTL of an hour no read is fresh again
 /// before the end of the trial, so this is worse than a TTL of 5 s.
 #[test]
-fn a_case_that_never_recovers_is_worse() {
+fn unrecovered_case_has_infinite_recovery_time() {
     let text = r#"seed = 5
 trials = 16
 duration = "60s"

@@ -2,16 +2,20 @@
 
 use indoc::indoc;
 
-use edgelag_experiment::{Doubt, Lack, Missing, Status};
+use edgelag_experiment::{InconclusiveReason, MissingReason, Status, UntestedReason};
 use edgelag_test_support::assessed::{assess, check};
 use edgelag_test_support::fixtures::thresholds::{EXACT, MIX, with_cache};
 
 #[track_caller]
-fn assert_lacks(lack: Lack, thresholds: &[&str], text: &str) {
+fn assert_untested(reason: UntestedReason, thresholds: &[&str], text: &str) {
     for check in assess(thresholds, text).checks {
         let threshold = &check.threshold.text;
-        let untested = Missing::Untested(lack);
-        assert_eq!(check.doubt, Some(Doubt::NoValue(untested)), "{threshold}");
+        let untested = MissingReason::Untested(reason);
+        assert_eq!(
+            check.inconclusive_reason,
+            Some(InconclusiveReason::NoValue(untested)),
+            "{threshold}"
+        );
         assert_eq!(check.value, Err(untested), "{threshold}");
     }
 }
@@ -25,7 +29,7 @@ fn staleness_needs_writes() {
         "behind < 1",
         "ahead_rate == 0",
     ];
-    assert_lacks(Lack::Writes, &thresholds, &only_reads);
+    assert_untested(UntestedReason::Writes, &thresholds, &only_reads);
 
     for threshold in [
         "staleness.max < 9s",
@@ -41,7 +45,7 @@ fn staleness_needs_writes() {
 }
 
 #[test]
-fn a_namespace_that_is_only_read_leaves_the_threshold_to_the_others() {
+fn read_only_namespace_is_ignored_unless_selected() {
     let constants = indoc! {"
         [namespace.constants]
         keys.count = 5
@@ -55,8 +59,8 @@ fn a_namespace_that_is_only_read_leaves_the_threshold_to_the_others() {
     let text = format!("{EXACT}{constants}");
 
     assert_eq!(check("stale_rate == 0", &text).status, Status::Pass);
-    assert_lacks(
-        Lack::Writes,
+    assert_untested(
+        UntestedReason::Writes,
         &["stale_rate{namespace=constants} == 0"],
         &text,
     );
@@ -64,13 +68,17 @@ fn a_namespace_that_is_only_read_leaves_the_threshold_to_the_others() {
 
 /// With reads, old values would last for the TTL of 1 s.
 #[test]
-fn the_staleness_of_caches_needs_reads() {
+fn cache_staleness_needs_reads() {
     let only_writes = with_cache(&EXACT.replace(MIX, "mix.write = 1"), "1s");
-    assert_lacks(Lack::Reads, &["staleness.max < 500ms"], &only_writes);
+    assert_untested(
+        UntestedReason::Reads,
+        &["staleness.max < 500ms"],
+        &only_writes,
+    );
 }
 
 #[test]
-fn an_incident_in_the_warm_up_tests_nothing() {
+fn incident_during_warmup_is_untested() {
     let text = with_cache(EXACT, "10ms").replace(r#"warmup = "1s""#, "warmup = '20s'");
     let text = text.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
     let thresholds = ["error_rate < 5%", "stale_rate < 50%", "staleness.max < 1s"];
@@ -80,12 +88,12 @@ fn an_incident_in_the_warm_up_tests_nothing() {
         "[peak.early]\nfactor = 4",
     ] {
         let early = format!("{text}{incident}\nstart = '1s'\nfor = '2s'\n");
-        assert_lacks(Lack::Incident, &thresholds, &early);
+        assert_untested(UntestedReason::Incident, &thresholds, &early);
     }
 }
 
 #[test]
-fn a_measured_incident_does_not_vouch_for_another() {
+fn measured_incident_does_not_mask_untested_one() {
     let incidents = indoc! {"
         [fault.early]
         what.site-down.at = 'IAD'
@@ -98,7 +106,7 @@ fn a_measured_incident_does_not_vouch_for_another() {
     "};
     let text = format!("{EXACT}{incidents}");
 
-    assert_lacks(Lack::Incident, &["error_rate < 5%"], &text);
+    assert_untested(UntestedReason::Incident, &["error_rate < 5%"], &text);
     assert_eq!(
         check("error_rate{during=sale} < 5%", &text).status,
         Status::Pass
@@ -106,7 +114,7 @@ fn a_measured_incident_does_not_vouch_for_another() {
 }
 
 #[test]
-fn a_random_fault_that_never_occurred_tests_nothing() {
+fn untriggered_random_fault_is_inconclusive() {
     let rare = indoc! {"
         [fault.rare]
         what.site-down.at = 'IAD'
@@ -129,7 +137,7 @@ fn a_random_fault_that_never_occurred_tests_nothing() {
 /// the fault lasts.
 #[test]
 #[ignore = "slow"]
-fn rare_operations_do_not_shorten_an_outage() {
+fn sparse_traffic_does_not_understate_outage() {
     let outage = indoc! {"
         [fault.outage]
         what.site-down.at = 'SIN'

@@ -13,8 +13,8 @@ use edgelag_sim::record_trial;
 use edgelag_test_support::fixtures::flows::DEPLOYMENT;
 use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Scenarios};
 use edgelag_test_support::lab::{load, load_with};
-use edgelag_test_support::phrases::assert_says;
-use edgelag_test_support::pictures::{assert_clear_texts, words};
+use edgelag_test_support::phrases::assert_contains_all;
+use edgelag_test_support::pictures::{assert_labels_legible, words};
 
 /// The backup lags by 10 s, and the last retry comes 3 s after the first attempt.
 const SIGNUP: &str = r#"
@@ -79,70 +79,77 @@ const OUTAGE: [&str; 2] = [
     "namespace.pages.cache={}",
 ];
 
-fn strings(settings: &[&str]) -> Vec<String> {
-    settings.iter().map(|&one| one.to_owned()).collect()
+fn to_strings(settings: &[&str]) -> Vec<String> {
+    settings.iter().map(|&setting| setting.to_owned()).collect()
 }
 
 /// An explained flow, its heading and sentences as one text, and the words of its chart.
-struct Explained {
+struct ExplainedFlow {
     flow: FlowExplanation,
     text: String,
     chart: String,
 }
 
-fn explain(text: &str, settings: &[&str], query: &WhyQuery) -> Vec<Explained> {
-    explain_in(&load_with(text, &strings(settings)), query)
+fn explain(text: &str, settings: &[&str], query: &WhyQuery) -> Vec<ExplainedFlow> {
+    explain_scenario(&load_with(text, &to_strings(settings)), query)
 }
 
-fn explain_in(scenario: &Scenario, query: &WhyQuery) -> Vec<Explained> {
+fn explain_scenario(scenario: &Scenario, query: &WhyQuery) -> Vec<ExplainedFlow> {
     let trial = RecordedTrial::find(scenario, query).unwrap();
 
-    let mut explained = Vec::new();
+    let mut explanations = Vec::new();
     for example in trial.examples() {
         let narrative = Narrative::new(trial.case, &example);
-        let (story, svg) = (narrative.to_story(), narrative.to_svg());
+        let (story, svg) = (narrative.render(), narrative.to_svg());
         let Example::FailedFlow(flow) = example else {
             continue;
         };
-        assert_clear_texts(&story.heading, &svg);
+        assert_labels_legible(&story.heading, &svg);
 
-        explained.push(Explained {
+        explanations.push(ExplainedFlow {
             flow: *flow,
             text: format!("{}\n{}", story.heading, story.sentences.join("\n")),
             chart: words(&svg).replace('\u{a0}', " "),
         });
     }
 
-    explained
+    explanations
 }
 
-fn typical(text: &str, settings: &[&str]) -> Explained {
-    let mut explained = explain(text, settings, &WhyQuery::default());
-    assert_eq!(explained.len(), 1);
-    explained.remove(0)
+fn explain_typical(text: &str, settings: &[&str]) -> ExplainedFlow {
+    let mut explanations = explain(text, settings, &WhyQuery::default());
+    assert_eq!(explanations.len(), 1);
+    explanations.remove(0)
 }
 
 /// A visit fails from 10 s after the commit of the assets until the old page expires. The page
 /// commits 5 s after the assets and was cached before that, so this is at most 65 s, plus its way.
 #[test]
-fn an_old_page_needs_assets_that_are_gone() {
-    let Explained { flow, text, chart } = typical(DEPLOYMENT, &[]);
+fn stale_page_requires_deleted_assets() {
+    let ExplainedFlow { flow, text, chart } = explain_typical(DEPLOYMENT, &[]);
     let page = flow.earlier.as_ref().unwrap();
     let page_write = page.write.unwrap();
     let asset_write = flow.last.write.unwrap();
 
-    let between = page_write.committed.since(asset_write.committed);
-    assert!((5.0..5.1).contains(&between.as_secs_f64()), "{between:?}");
-    let age = flow.flow().keep_needed.unwrap().as_secs_f64();
+    let commit_gap = page_write.committed_at.since(asset_write.committed_at);
+    assert!(
+        (5.0..5.1).contains(&commit_gap.as_secs_f64()),
+        "{commit_gap:?}"
+    );
+    let age = flow.flow().required_retention.unwrap().as_secs_f64();
     assert!((10.0..65.5).contains(&age), "{age}");
 
     // The assets are not cached, so they are read within the round trip of the step.
-    let since_commit = flow.last.operation.begun.since(asset_write.committed);
+    let since_commit = flow
+        .last
+        .operation
+        .started_at
+        .since(asset_write.committed_at);
     assert!((0.0..0.2).contains(&(age - since_commit.as_secs_f64())));
     let entry = page.stale.as_ref().unwrap().value_path.edge.unwrap();
-    assert!(entry.held.expires > page.operation.begun);
+    assert!(entry.held.expires > page.operation.started_at);
 
-    assert_says(
+    assert_contains_all(
         &text,
         &[
             "the old version of assets is no longer kept",
@@ -152,7 +159,7 @@ fn an_old_page_needs_assets_that_are_gone() {
             "Store (assets) drops the old value after 10 s",
         ],
     );
-    assert_says(
+    assert_contains_all(
         &chart,
         &[
             "Store (assets)",
@@ -164,11 +171,11 @@ fn an_old_page_needs_assets_that_are_gone() {
 
 /// Both writes commit in the same instant, so only the steps tell their order.
 #[test]
-fn writes_in_one_instant_keep_the_order_of_their_steps() {
+fn simultaneous_writes_keep_step_order() {
     for (first, second) in [("assets", "pages"), ("pages", "assets")] {
         let steps =
             format!("client.deploy.steps=[{{ write = '{first}' }}, {{ write = '{second}' }}]");
-        let Explained { text, .. } = typical(DEPLOYMENT, &[&steps]);
+        let ExplainedFlow { text, .. } = explain_typical(DEPLOYMENT, &[&steps]);
 
         let position = |key: &str| text.find(&format!("writes {key}")).unwrap();
         assert!(position(first) < position(second), "{text}");
@@ -178,25 +185,25 @@ fn writes_in_one_instant_keep_the_order_of_their_steps() {
 /// The visit reads the assets 30 s after the page. At one read per key and second, nearly all get
 /// them from an entry that an earlier visit has fetched.
 #[test]
-fn the_cache_that_fetched_too_new_a_version_is_named_and_drawn() {
+fn shows_cache_that_fetched_too_new_version() {
     let settings = [
         "namespace.assets.cache.edge.ttl=60s",
         "client.visitors.arrivals.poisson=4/s",
         "client.visitors.steps.2.after=30s",
     ];
-    let Explained { text, chart, .. } = typical(DEPLOYMENT, &settings);
-    assert_says(&text, &["Cache (assets) fetches the new value"]);
-    assert_says(&chart, &["Cache (assets)"]);
+    let ExplainedFlow { text, chart, .. } = explain_typical(DEPLOYMENT, &settings);
+    assert_contains_all(&text, &["Cache (assets) fetches the new value"]);
+    assert_contains_all(&chart, &["Cache (assets)"]);
 }
 
 /// Without a cache no read is stale. The page is read before its commit, and the assets 30 s later.
 #[test]
-fn a_page_that_stays_open_is_not_called_stale() {
+fn page_left_open_is_not_labeled_stale() {
     let settings = [
         "namespace.pages.cache={}",
         "client.visitors.steps.2.after=30s",
     ];
-    let Explained { flow, chart, .. } = typical(DEPLOYMENT, &settings);
+    let ExplainedFlow { flow, chart, .. } = explain_typical(DEPLOYMENT, &settings);
 
     assert_eq!(flow.flow().cause, FlowFailure::TooNew);
     assert!(flow.steps().all(|step| step.stale.is_none()));
@@ -205,13 +212,18 @@ fn a_page_that_stays_open_is_not_called_stale() {
 
 /// The visit reads the assets within the 5 s between the two commits.
 #[test]
-fn a_page_that_is_written_first_finds_no_assets() {
-    let Explained { flow, text, .. } = typical(DEPLOYMENT, &WRONG_ORDER);
+fn page_deployed_first_lacks_assets() {
+    let ExplainedFlow { flow, text, .. } = explain_typical(DEPLOYMENT, &WRONG_ORDER);
 
-    let committed = flow.last.write.unwrap().committed;
-    let early = committed.since(flow.last.operation.begun).as_secs_f64();
-    assert!(0.0 < early && early < 5.1, "{early}");
-    assert_says(
+    let committed = flow.last.write.unwrap().committed_at;
+    let secs_until_commit = committed
+        .since(flow.last.operation.started_at)
+        .as_secs_f64();
+    assert!(
+        0.0 < secs_until_commit && secs_until_commit < 5.1,
+        "{secs_until_commit}"
+    );
+    assert_contains_all(
         &text,
         &[
             "which doesn't match pages",
@@ -223,7 +235,7 @@ fn a_page_that_is_written_first_finds_no_assets() {
 /// Each of the four attempts comes before the backup has the write. It also lacks earlier writes to
 /// the key, but the story must be about the user's own.
 #[test]
-fn retries_end_before_the_own_write_arrives() {
+fn retries_run_out_before_own_write_replicates() {
     for second in [30, 60, 90] {
         let query = WhyQuery {
             client: Some("signup".to_owned()),
@@ -231,15 +243,15 @@ fn retries_end_before_the_own_write_arrives() {
             ..WhyQuery::default()
         };
         let settings = ["namespace.db.keys.count=1"];
-        let Explained { flow, text, chart } = explain(SIGNUP, &settings, &query).remove(0);
+        let ExplainedFlow { flow, text, chart } = explain(SIGNUP, &settings, &query).remove(0);
 
-        let own = flow.flow().first();
+        let own_write = flow.flow().first();
         let stale = flow.last.stale.as_ref().unwrap();
-        assert_eq!(stale.missed.record.version(), own.version());
+        assert_eq!(stale.missed.record.version(), own_write.version());
         assert_eq!(flow.flow().attempts[1].len(), 4);
-        assert!((own.begun.as_secs_f64() - f64::from(second)).abs() < 10.0);
+        assert!((own_write.started_at.as_secs_f64() - f64::from(second)).abs() < 10.0);
 
-        assert_says(
+        assert_contains_all(
             &text,
             &[
                 "a replica lags behind",
@@ -247,34 +259,37 @@ fn retries_end_before_the_own_write_arrives() {
                 "Replica in Frankfurt returns the old value",
             ],
         );
-        assert_says(&chart, &["Replica in Frankfurt", "makes attempt 4"]);
+        assert_contains_all(&chart, &["Replica in Frankfurt", "makes attempt 4"]);
     }
 }
 
 #[test]
-fn two_keys_of_one_namespace_are_called_by_their_names() {
+fn keys_in_same_namespace_are_labeled_by_name() {
     let query = WhyQuery {
         client: Some("readers".to_owned()),
         each_cause: true,
         ..WhyQuery::default()
     };
-    let explained = explain(ONE_NAMESPACE, &[], &query);
+    let explanations = explain(ONE_NAMESPACE, &[], &query);
 
-    let causes: Vec<FlowFailure> = explained.iter().map(|one| one.flow.flow().cause).collect();
+    let causes: Vec<FlowFailure> = explanations
+        .iter()
+        .map(|explanation| explanation.flow.flow().cause)
+        .collect();
     assert!(causes.contains(&FlowFailure::TooNew));
     assert!(causes.contains(&FlowFailure::TooOld));
-    assert!(explained[0].flow.pick.among >= explained[1].flow.pick.among);
-    for Explained { flow, chart, .. } in explained {
+    assert!(explanations[0].flow.pick.candidate_count >= explanations[1].flow.pick.candidate_count);
+    for ExplainedFlow { flow, chart, .. } in explanations {
         assert_ne!(flow.flow().first().key, flow.flow().last().key);
-        assert_says(&chart, &["Store (index)", "Store (archive)"]);
+        assert_contains_all(&chart, &["Store (index)", "Store (archive)"]);
     }
 }
 
 #[test]
-fn a_failed_step_names_the_fault() {
-    let Explained { text, chart, .. } = typical(DEPLOYMENT, &OUTAGE);
-    assert_says(&text, &["a request fails", "Fault `cut` is active"]);
-    assert_says(&chart, &["Fault ", "fails after"]);
+fn failed_step_names_fault() {
+    let ExplainedFlow { text, chart, .. } = explain_typical(DEPLOYMENT, &OUTAGE);
+    assert_contains_all(&text, &["a request fails", "Fault `cut` is active"]);
+    assert_contains_all(&chart, &["Fault ", "fails after"]);
 }
 
 /// A scenario and the settings that change it.
@@ -319,17 +334,17 @@ fn variants() -> Vec<Variant> {
 
 /// The recorded flows are those that the tallies count, by step and cause.
 #[test]
-fn each_counted_break_is_recorded() {
+fn recorded_failures_match_counters() {
     for Variant { text, settings } in variants() {
-        let scenario = load_with(text, &strings(&settings));
-        let (observations, history) = record_trial(&scenario.cases[0], 0).unwrap();
+        let scenario = load_with(text, &to_strings(&settings));
+        let (trial_result, history) = record_trial(&scenario.cases[0], 0).unwrap();
         assert!(!history.failed_flows.is_empty(), "{settings:?}");
 
-        let mut tallies = observations.flows;
+        let mut flow_counters = trial_result.flows;
         for flow in &history.failed_flows {
-            tallies[flow.flow].total.steps[flow.last_step()].failed[flow.cause as usize] -= 1;
+            flow_counters[flow.flow].total.steps[flow.last_step()].failed[flow.cause as usize] -= 1;
         }
-        let mut steps = tallies.iter().flat_map(|tally| &tally.steps);
+        let mut steps = flow_counters.iter().flat_map(|counters| &counters.steps);
         assert!(steps.all(|step| step.failed == [0; 4]), "{settings:?}");
     }
 }
@@ -337,9 +352,9 @@ fn each_counted_break_is_recorded() {
 /// Of the two steps, one has seen the decisive write and the other has not, unless changes overlap.
 #[test]
 #[ignore = "slow"]
-fn the_decisive_write_separates_the_two_steps() {
+fn decisive_write_separates_steps() {
     for Variant { text, settings } in variants() {
-        let case = &load_with(text, &strings(&settings)).cases[0];
+        let case = &load_with(text, &to_strings(&settings)).cases[0];
         for client in &case.flows {
             for at in [None, Some("40s"), Some("110s"), Some("400s"), Some("1100s")] {
                 let query = WhyQuery {
@@ -349,7 +364,7 @@ fn the_decisive_write_separates_the_two_steps() {
                     ..WhyQuery::default()
                 };
                 for explained in explain(text, &settings, &query) {
-                    assert_is_consistent(&explained);
+                    assert_consistent(&explained);
                 }
             }
         }
@@ -359,7 +374,7 @@ fn the_decisive_write_separates_the_two_steps() {
 /// The same under any policy, with faults, caches, updates and streams of changes.
 #[test]
 #[ignore = "slow"]
-fn failed_flows_of_random_scenarios_are_explained() {
+fn explains_failed_flows_in_random_scenarios() {
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES])
         .always(Feature::Flows)
@@ -382,8 +397,8 @@ fn failed_flows_of_random_scenarios_are_explained() {
                 each_cause: true,
                 ..WhyQuery::default()
             };
-            for explained in explain_in(sample.scenario(), &query) {
-                assert_is_consistent(&explained);
+            for explained in explain_scenario(sample.scenario(), &query) {
+                assert_consistent(&explained);
                 causes[explained.flow.flow().cause as usize] += 1;
             }
         }
@@ -392,7 +407,7 @@ fn failed_flows_of_random_scenarios_are_explained() {
 }
 
 #[track_caller]
-fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
+fn assert_consistent(ExplainedFlow { flow, text, .. }: &ExplainedFlow) {
     let Some(earlier) = &flow.earlier else {
         assert!(flow.flow().last().failure().is_some(), "{text}");
         return;
@@ -414,23 +429,23 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
         "{text}"
     );
 
-    if let Some(age) = flow.flow().keep_needed
+    if let Some(age) = flow.flow().required_retention
         && age > Duration::ZERO
     {
         assert!(
-            newer.write.unwrap().committed + age <= newer.operation.ended(),
+            newer.write.unwrap().committed_at + age <= newer.operation.ended_at(),
             "{text}"
         );
     }
     if let Some(stale) = &older.stale {
-        assert_eq!(stale.missed.committed, older.write.unwrap().committed);
+        assert_eq!(stale.missed.committed_at, older.write.unwrap().committed_at);
     }
 }
 
 /// Of several cases, the first with failed flows is explained, or else the first with stale reads.
 #[test]
-fn failed_flows_come_before_stale_reads_of_an_earlier_case() {
-    for (keep, explained_case) in [("10s", 1), ("2h", 0)] {
+fn prefers_case_with_failed_flows() {
+    for (keep, expected_case) in [("10s", 1), ("2h", 0)] {
         let variants = formatdoc! {r#"
             [variant.a]
             client.visitors.steps.2.keep = "1h"
@@ -438,6 +453,6 @@ fn failed_flows_come_before_stale_reads_of_an_earlier_case() {
             client.visitors.steps.2.keep = "{keep}""#};
         let scenario = load(&format!("{DEPLOYMENT}\n{variants}"));
         let trial = RecordedTrial::find(&scenario, &WhyQuery::default()).unwrap();
-        assert_eq!(trial.position, explained_case, "{keep}");
+        assert_eq!(trial.case_index, expected_case, "{keep}");
     }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use edgelag_explain::{Inquiry, WhyQuery};
+use edgelag_explain::{Explainer, WhyQuery};
 use edgelag_test_support::lab::load;
 
 fn explain(settings: &str) -> Value {
@@ -13,12 +13,12 @@ fn explain(settings: &str) -> Value {
         {settings}"
     ));
     let query = WhyQuery::default();
-    let inquiry = Inquiry::record(&scenario, "updates", &query).unwrap();
-    serde_json::from_str(&inquiry.explain().why(None).to_json()).unwrap()
+    let explainer = Explainer::record(&scenario, "updates", &query).unwrap();
+    serde_json::from_str(&explainer.explain().report(None).to_json()).unwrap()
 }
 
 #[test]
-fn the_put_erases_a_version_that_its_get_missed() {
+fn put_overwrites_version_missed_by_get() {
     for (settings, cause) in [
         ("", "two clients modify the same version"),
         (
@@ -40,7 +40,7 @@ fn the_put_erases_a_version_that_its_get_missed() {
 }
 
 #[test]
-fn the_example_follows_the_threshold() {
+fn threshold_determines_example() {
     for (thresholds, list, namespace) in [
         ("'stale_rate < 1%', 'lost_updates < 99%'", "reads", "kv"),
         ("'lost_updates < 1%'", "lost_updates", "kv"),
@@ -59,7 +59,7 @@ fn the_example_follows_the_threshold() {
 }
 
 #[test]
-fn safe_updates_have_no_such_story() {
+fn atomic_updates_are_never_reported_lost() {
     for updates in ["'at-owner'", "{ compare-and-set = {} }"] {
         let json = explain(&format!(
             "namespace.kv.updates = {updates}\nnamespace.kv.cache.edge.ttl = '30s'"

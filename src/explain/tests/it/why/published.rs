@@ -8,87 +8,100 @@ use std::fs;
 
 use serde_json::Value;
 
-use edgelag_explain::{Example, Explanation, ReadSelector, Selection, TrialContext, Why, pick};
+use edgelag_explain::{
+    Example, Explanation, ReadSelector, SelectedReads, TrialContext, WhyReport, pick,
+};
 use edgelag_model::case::Case;
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
 use edgelag_sim::History;
-use edgelag_test_support::exported_history::{self, Row, ZERO};
+use edgelag_test_support::exported_history::{self, HistoryRow, ZERO};
 use edgelag_test_support::lab::{first_history, load_with};
 use edgelag_test_support::repository::root;
 
-fn text(scenario: &str) -> String {
+fn read_scenario(scenario: &str) -> String {
     let path = root().join("scenarios").join(format!("{scenario}.toml"));
     fs::read_to_string(path).unwrap()
 }
 
 /// Converts a time in the JSON to one in an exported history.
-fn exported(nanos: &Value) -> Option<u64> {
+fn to_history_time(nanos: &Value) -> Option<u64> {
     Some(ZERO.wrapping_add_signed(nanos.as_i64()?))
 }
 
 /// Checks each explained read against the rows of the history.
-fn check(why: &Why, history: &History) {
+fn assert_matches_history(why: &WhyReport, history: &History) {
     let case = why.trial_context.case;
-    let answered = rows(case, history, WriteEnd::Return);
-    let committed = rows(case, history, WriteEnd::Commit);
+    let client_rows = export_rows(case, history, WriteEnd::Return);
+    let commit_rows = export_rows(case, history, WriteEnd::Commit);
 
     let json: Value = serde_json::from_str(&why.to_json()).unwrap();
-    for stated in json["reads"].as_array().unwrap() {
+    for reported_read in json["reads"].as_array().unwrap() {
         let key = format!(
             "{}/{}",
-            stated["namespace"].as_str().unwrap(),
-            stated["key"]
+            reported_read["namespace"].as_str().unwrap(),
+            reported_read["key"]
         );
-        let reads = answered.iter().filter(|row| row.key == key && row.reads());
-        let writes = committed
+        let reads = client_rows
             .iter()
-            .filter(|row| row.key == key && !row.reads());
+            .filter(|row| row.key == key && row.is_read());
+        let writes = commit_rows
+            .iter()
+            .filter(|row| row.key == key && !row.is_read());
 
         let read = reads
             .clone()
-            .find(|row| Some(row.start) == exported(&stated["begun_ns"]))
+            .find(|row| Some(row.start) == to_history_time(&reported_read["begun_ns"]))
             .unwrap();
-        assert_eq!(read.end, exported(&stated["ended_ns"]));
-        assert_eq!(read.version, stated["version"].as_u64());
-        assert_eq!(read.behind, stated["behind"].as_u64());
-        assert_eq!(read.overdue, stated["stale_by_ns"].as_u64());
+        assert_eq!(read.end, to_history_time(&reported_read["ended_ns"]));
+        assert_eq!(read.version, reported_read["version"].as_u64());
+        assert_eq!(read.behind, reported_read["behind"].as_u64());
+        assert_eq!(read.stale_by, reported_read["stale_by_ns"].as_u64());
 
-        let earlier = writes
+        let prior_writes = writes
             .clone()
             .filter(|row| row.ok && row.end <= Some(read.start));
         assert_eq!(
-            earlier.filter_map(|row| row.version).max(),
-            stated["newest"].as_u64()
+            prior_writes.filter_map(|row| row.version).max(),
+            reported_read["newest"].as_u64()
         );
 
-        let missed = writes
+        let missed_write = writes
             .filter(|row| row.version > read.version)
             .min_by_key(|row| (row.end.unwrap_or(u64::MAX), row.version))
             .unwrap();
-        assert_eq!(missed.version, stated["missed"]["version"].as_u64());
-        assert_eq!(Some(missed.start), exported(&stated["missed"]["begun_ns"]));
-        assert_eq!(missed.end, exported(&stated["missed"]["committed_ns"]));
+        assert_eq!(
+            missed_write.version,
+            reported_read["missed"]["version"].as_u64()
+        );
+        assert_eq!(
+            Some(missed_write.start),
+            to_history_time(&reported_read["missed"]["begun_ns"])
+        );
+        assert_eq!(
+            missed_write.end,
+            to_history_time(&reported_read["missed"]["committed_ns"])
+        );
 
-        if let Some(start) = exported(&stated["next_fresh_read_ns"]) {
-            let later = reads.clone().find(|row| row.start == start).unwrap();
-            assert!(start > read.start && later.version >= missed.version);
+        if let Some(start) = to_history_time(&reported_read["next_fresh_read_ns"]) {
+            let fresh_read = reads.clone().find(|row| row.start == start).unwrap();
+            assert!(start > read.start && fresh_read.version >= missed_write.version);
         }
     }
 }
 
 /// Checks the explanations of the first trial of each case with stale reads, of which there must be
 /// `cases`.
-fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
+fn assert_explanations_hold(text: &str, settings: &[&str], expected_stale_cases: usize) {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     let scenario = load_with(text, &settings);
 
-    let mut with_stale_reads = 0;
+    let mut stale_cases = 0;
     for (position, case) in scenario.cases.iter().enumerate() {
         let history = first_history(case);
-        let Selection::Stale(picks) = pick(&history, &ReadSelector::default()) else {
+        let SelectedReads::Stale(picks) = pick(&history, &ReadSelector::default()) else {
             continue;
         };
-        with_stale_reads += 1;
+        stale_cases += 1;
 
         let single_case = scenario.single_case(position);
         let trial_context = TrialContext {
@@ -102,15 +115,15 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
                 Example::StaleRead(Box::new(Explanation::new(&trial_context, &history, pick)))
             })
             .collect();
-        let why = Why {
+        let why = WhyReport {
             scenario: "case",
             trial_context,
             examples: &reads,
             fixes: None,
         };
-        check(&why, &history);
+        assert_matches_history(&why, &history);
     }
-    assert_eq!(with_stale_reads, cases);
+    assert_eq!(stale_cases, expected_stale_cases);
 }
 
 #[test]
@@ -118,7 +131,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
 fn user_preferences() {
     // Only a few keys' rows are checked, but all reads have to be exported and parsed.
     let settings = ["duration=9min", "client.users.reads=500/s"];
-    assert_explanations_hold(&text("user-preferences"), &settings, 1);
+    assert_explanations_hold(&read_scenario("user-preferences"), &settings, 1);
 }
 
 /// Cases with R + W > 3 have no stale reads. The other three do, the one with R = 1 and W = 2 for
@@ -126,7 +139,7 @@ fn user_preferences() {
 #[test]
 #[ignore = "slow"]
 fn quorum_n_r_w() {
-    assert_explanations_hold(&text("quorum-n-r-w"), &[], 3);
+    assert_explanations_hold(&read_scenario("quorum-n-r-w"), &[], 3);
 }
 
 /// A few keys that change often.
@@ -150,7 +163,7 @@ sessions = { users = 80, route_change = "2%" }
 /// The last six systems are strongly consistent, so they have no stale reads.
 #[test]
 #[ignore = "slow"]
-fn presets_of_each_kind() {
+fn representative_presets() {
     let systems = "sweep.system=['workers-kv', 'cdn-purge-fastly', 'vercel-edge-config', \
                    'turso-embedded', 'primary-backup', 'cosmos-session', 'dynamodb-mrec', \
                    'cockroachdb-follower', 'cosmos-strong', 'dynamo-quorum', 'dynamodb-mrsc', \
@@ -170,7 +183,7 @@ fn gossip() {
 }
 
 /// The rows of a history. Writes end with the response to their client or with their commit.
-fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
+fn export_rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<HistoryRow> {
     let mut bytes = Vec::new();
     write_history(
         &mut bytes,

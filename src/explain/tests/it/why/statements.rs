@@ -6,39 +6,41 @@ use serde_json::Value;
 
 use edgelag_base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_explain::{
-    Example, Explanation, Narrative, NarrativeStep, ReadSelector, Selection, TrialContext, Why,
-    pick,
+    Example, Explanation, Narrative, NarrativeStep, ReadSelector, SelectedReads, TrialContext,
+    WhyReport, pick,
 };
 use edgelag_model::case::Case;
 use edgelag_model::replication::Message;
 use edgelag_sim::inspect::trace_trial;
-use edgelag_sim::oracle::Loss;
-use edgelag_sim::{Payload, Record, ReplicaChange, Step, StepKind, Tier, record_trial};
+use edgelag_sim::oracle::LossCause;
+use edgelag_sim::{Payload, Record, ReplicaChange, StepKind, Tier, TraceStep, record_trial};
 use edgelag_test_support::generator::part::fields;
-use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Sample, Scenarios, policy};
+use edgelag_test_support::generator::{
+    Feature, GeneratedScenario, READS_AND_WRITES, Scenarios, policy,
+};
 
 /// What really happened to the key of an explained read.
-struct Witness<'a> {
+struct GroundTruth<'a> {
     case: &'a Case,
     explained: &'a Explanation,
     writes: Vec<Record>,
-    steps: Vec<Step>,
+    steps: Vec<TraceStep>,
 }
 
 /// The start of a true sentence, and its time.
 type Fact = (String, Time);
 
-impl Witness<'_> {
+impl GroundTruth<'_> {
     fn is_new(&self, version: Version) -> bool {
         let facts = &self.explained.facts;
-        facts.numbers.of(version) >= facts.numbers.of(facts.missed.record.version())
+        facts.numbers.get(version) >= facts.numbers.get(facts.missed.record.version())
     }
 
     fn city(&self, location: LocationIx) -> &str {
         &self.case.locations[location].label
     }
 
-    fn location_of(&self, replica: ReplicaIx) -> LocationIx {
+    fn replica_location(&self, replica: ReplicaIx) -> LocationIx {
         self.case.namespaces[self.explained.facts.read.namespace]
             .placement
             .at[replica]
@@ -51,7 +53,7 @@ impl Witness<'_> {
         for action in ["gets", "starts a read"] {
             facts.push((
                 format!("Reader in {} {action}", self.city(read.location)),
-                read.begun,
+                read.started_at,
             ));
         }
         for write in self
@@ -64,7 +66,7 @@ impl Witness<'_> {
             } else {
                 "writes"
             };
-            let committed = write.committed().filter(|&at| at <= read.begun);
+            let committed = write.committed_at().filter(|&at| at <= read.started_at);
             facts.extend(committed.map(|at| {
                 (
                     format!("Writer in {} {action}", self.city(write.location)),
@@ -79,15 +81,21 @@ impl Witness<'_> {
         facts
     }
 
-    fn add_replica_facts(&self, step: &Step, facts: &mut Vec<Fact>) {
+    fn add_replica_facts(&self, step: &TraceStep, facts: &mut Vec<Fact>) {
         let missed = &self.explained.facts.missed;
-        let of_replica = |replica, text| (self.location_of(replica), text, step.at);
-        let (location, text, at) = match step.what {
-            StepKind::Applied { replica, held } | StepKind::RolledBack { replica, held, .. }
-                if self.is_new(held) =>
-            {
+        let replica_fact = |replica, text| (self.replica_location(replica), text, step.at);
+        let (location, text, at) = match step.kind {
+            StepKind::Applied {
+                replica,
+                stored_version: held,
+            }
+            | StepKind::RolledBack {
+                replica,
+                stored_version: held,
+                ..
+            } if self.is_new(held) => {
                 let is_missed = held.number() == missed.record.version().number();
-                of_replica(
+                replica_fact(
                     replica,
                     if is_missed {
                         "catches up"
@@ -96,27 +104,29 @@ impl Witness<'_> {
                     },
                 )
             }
-            StepKind::Applied { replica, .. } => of_replica(replica, "goes back to"),
-            StepKind::RolledBack { replica, loss, .. } => of_replica(
+            StepKind::Applied { replica, .. } => replica_fact(replica, "goes back to"),
+            StepKind::RolledBack { replica, loss, .. } => replica_fact(
                 replica,
                 match loss {
-                    Loss::Disk => "loses the write to a disk failure",
-                    Loss::Promotion => "drops the write after a failover",
-                    Loss::Wipe => "copies a primary that restarted empty",
+                    LossCause::Disk => "loses the write to a disk failure",
+                    LossCause::Promotion => "drops the write after a failover",
+                    LossCause::Wipe => "copies a primary that restarted empty",
                 },
             ),
             StepKind::Received { replica, version } if self.is_new(version) => {
-                of_replica(replica, "logs the write")
+                replica_fact(replica, "logs the write")
             }
-            StepKind::Promoted { replica, .. } => of_replica(replica, "becomes the primary"),
+            StepKind::Promoted { replica, .. } => replica_fact(replica, "becomes the primary"),
             StepKind::Changed {
                 replica,
                 change: ReplicaChange::Down,
-            } => of_replica(replica, "goes down"),
-            StepKind::Lost { to, .. } => (to, "misses the write", missed.committed),
-            StepKind::Replied { at, snapshot, .. } if !self.is_new(snapshot.version) => {
-                (at, "returns", snapshot.read_at)
-            }
+            } => replica_fact(replica, "goes down"),
+            StepKind::Lost { to, .. } => (to, "misses the write", missed.committed_at),
+            StepKind::Replied {
+                at,
+                response: snapshot,
+                ..
+            } if !self.is_new(snapshot.version) => (at, "returns", snapshot.read_at),
             StepKind::Sent {
                 from,
                 payload:
@@ -129,23 +139,23 @@ impl Witness<'_> {
         };
 
         facts.push((format!("Replica in {} {text}", self.city(location)), at));
-        if text == "returns" && at < missed.committed {
+        if text == "returns" && at < missed.committed_at {
             facts.push(("Store returns".to_owned(), at));
         }
     }
 
-    fn add_cache_facts(&self, step: &Step, facts: &mut Vec<Fact>) {
+    fn add_cache_facts(&self, step: &TraceStep, facts: &mut Vec<Fact>) {
         let mut add = |tier: Tier, location, text, at| {
             facts.push((
                 format!("{tier:?} cache in {} {text}", self.city(location)),
                 at,
             ));
         };
-        match step.what {
+        match step.kind {
             StepKind::Filled {
                 tier,
                 at,
-                snapshot,
+                response: snapshot,
                 expires: Some(expires),
                 ..
             } => {
@@ -155,7 +165,7 @@ impl Witness<'_> {
                     add(tier, at, "reaches its TTL", expires);
                 }
             }
-            StepKind::Dropped { tier, at } => add(tier, at, "is purged", step.at),
+            StepKind::Purged { tier, at } => add(tier, at, "is purged", step.at),
             StepKind::Evicted { tier, at, .. } => add(tier, at, "evicts", step.at),
             StepKind::Emptied { at } => {
                 for tier in Tier::ALL {
@@ -173,7 +183,7 @@ impl Witness<'_> {
                     tier,
                     to,
                     "never gets the purge",
-                    self.explained.facts.missed.committed,
+                    self.explained.facts.missed.committed_at,
                 ),
             },
             StepKind::Redirected { to, .. } => {
@@ -189,72 +199,81 @@ impl Witness<'_> {
 
     /// Checks when each replica first had the missed write or a newer one.
     fn assert_json_holds(&self, entry: &Value) {
-        for stated in entry["replicas"].as_array().unwrap() {
-            let first = self.steps.iter().find_map(|step| match step.what {
-                StepKind::Applied { replica, held }
-                | StepKind::RolledBack { replica, held, .. }
-                    if self.is_new(held)
-                        && stated["replica"]
-                            == self.case.locations[self.location_of(replica)].name =>
+        for reported_replica in entry["replicas"].as_array().unwrap() {
+            let first = self.steps.iter().find_map(|step| match step.kind {
+                StepKind::Applied {
+                    replica,
+                    stored_version: held,
+                }
+                | StepKind::RolledBack {
+                    replica,
+                    stored_version: held,
+                    ..
+                } if self.is_new(held)
+                    && reported_replica["replica"]
+                        == self.case.locations[self.replica_location(replica)].name =>
                 {
                     Some((step.at.signed_nanos(), u64::from(held.number())))
                 }
                 _ => None,
             });
             assert_eq!(
-                stated["since_ns"].as_i64().zip(stated["version"].as_u64()),
+                reported_replica["since_ns"]
+                    .as_i64()
+                    .zip(reported_replica["version"].as_u64()),
                 first,
-                "{stated}"
+                "{reported_replica}"
             );
         }
     }
 }
 
 /// How often each predicate and each headline was checked.
-type Counts = BTreeMap<String, usize>;
+type Coverage = BTreeMap<String, usize>;
 
-fn assert_story_holds(why: &Why, counts: &mut Counts) {
+fn assert_narrative_holds(why: &WhyReport, coverage: &mut Coverage) {
     let [example @ Example::StaleRead(explained)] = why.examples else {
         panic!("expected one stale read")
     };
     let case = why.trial_context.case;
     let read = &explained.facts.read;
-    let traced = trace_trial(case, 0, read.namespace, read.key).expect("it has finished before");
+    let traced_trial =
+        trace_trial(case, 0, read.namespace, read.key).expect("it has finished before");
 
-    let mut writes = traced.history.records;
+    let mut writes = traced_trial.history.records;
     writes.retain(|record| {
-        record.writes() && (record.namespace, record.key) == (read.namespace, read.key)
+        record.is_write() && (record.namespace, record.key) == (read.namespace, read.key)
     });
-    let witness = Witness {
+    let ground_truth = GroundTruth {
         case,
         explained,
         writes,
-        steps: traced.trace.steps,
+        steps: traced_trial.trace.steps,
     };
 
-    let facts = witness.facts();
+    let facts = ground_truth.facts();
     let narrative = Narrative::new(case, example);
     for step @ NarrativeStep { at, text, .. } in &narrative.steps {
         let sentence = format!("{} {text}", narrative.subject(step));
         let is_true = facts
             .iter()
-            .any(|(start, time)| time == at && sentence.starts_with(start));
-        assert!(is_true, "not true: {sentence}\n{:#?}", narrative.to_story());
-        *counts.entry(text.clone()).or_default() += 1;
+            .any(|(prefix, time)| time == at && sentence.starts_with(prefix));
+        assert!(is_true, "not true: {sentence}\n{:#?}", narrative.render());
+        *coverage.entry(text.clone()).or_default() += 1;
     }
-    *counts.entry(narrative.headline).or_default() += 1;
+    *coverage.entry(narrative.headline).or_default() += 1;
 
     let json: Value = serde_json::from_str(&why.to_json()).unwrap();
-    witness.assert_json_holds(&json["reads"][0]);
+    ground_truth.assert_json_holds(&json["reads"][0]);
 }
 
 /// Checks a typical read, the most overdue one, and one of each other cause.
-fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
+fn assert_narratives_hold(sample: &GeneratedScenario, coverage: &mut Coverage) {
     let case = sample.case();
     let Ok((_, history)) = record_trial(case, 0) else {
         return;
     };
-    let Selection::Stale(picks) = pick(&history, &ReadSelector::default()) else {
+    let SelectedReads::Stale(picks) = pick(&history, &ReadSelector::default()) else {
         return;
     };
 
@@ -265,29 +284,31 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
     };
     for pick in picks {
         let explained = Explanation::new(&trial_context, &history, pick);
-        let why = Why {
+        let why = WhyReport {
             scenario: "case",
             trial_context,
             examples: &[Example::StaleRead(Box::new(explained))],
             fixes: None,
         };
-        assert_story_holds(&why, counts);
+        assert_narrative_holds(&why, coverage);
     }
 }
 
 #[track_caller]
 fn assert_property(scenarios: &Scenarios, cases: usize, expected: &[&str]) {
-    let mut counts = Counts::new();
-    scenarios.check(cases, |sample| assert_stories_hold(sample, &mut counts));
+    let mut coverage = Coverage::new();
+    scenarios.check(cases, |sample| {
+        assert_narratives_hold(sample, &mut coverage)
+    });
 
-    for words in expected {
-        let fitting = counts.iter().filter(|(form, _)| form.contains(words));
-        let count: usize = fitting.map(|(_, count)| count).sum();
-        assert!(count >= 3, "too few of `{words}`: {counts:#?}");
+    for phrase in expected {
+        let matches = coverage.iter().filter(|(text, _)| text.contains(phrase));
+        let count: usize = matches.map(|(_, count)| count).sum();
+        assert!(count >= 3, "too few of `{phrase}`: {coverage:#?}");
     }
 }
 
-fn with_faults() -> Scenarios {
+fn scenarios_with_faults() -> Scenarios {
     Scenarios::any_policy()
         .sometimes(Feature::Outages, 70)
         .sometimes(Feature::Faults, 70)
@@ -297,8 +318,8 @@ fn with_faults() -> Scenarios {
 
 #[test]
 #[ignore = "slow"]
-fn statements_about_versions_hold_under_any_policy() {
-    let scenarios = with_faults()
+fn narratives_match_trace_under_any_policy() {
+    let scenarios = scenarios_with_faults()
         .sometimes(Feature::Clocks, 30)
         .sometimes(Feature::Sessions, 30)
         .sometimes(Feature::LocalCaches, 20)
@@ -316,8 +337,8 @@ fn statements_about_versions_hold_under_any_policy() {
 
 #[test]
 #[ignore = "slow"]
-fn statements_about_versions_hold_in_failovers() {
-    let scenarios = with_faults()
+fn narratives_match_trace_during_failover() {
+    let scenarios = scenarios_with_faults()
         .policies(&[policy::primary_backup])
         .always(Feature::LostDisks)
         .mixes(&[READS_AND_WRITES])

@@ -9,21 +9,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use toml::{Table, Value};
 
-use edgelag_measure::{LineCount, LocationAliases, MeasurementFile, Purpose, fragment};
+use edgelag_measure::{LineCount, LocationAliases, MeasurementFile, ReadPurpose, fragment};
 
 use super::specimens::specimens;
 use super::try_calibrate;
 
 const MAX_CHANGE: f64 = 0.2;
 /// Rates are written with three digits.
-const ROUNDING: f64 = 0.005;
+const ROUNDING_TOLERANCE: f64 = 0.005;
 /// One of this many lines is damaged.
-const STEP: usize = 10;
+const STRIDE: usize = 10;
 
-struct Damage {
+struct Corruption {
     name: &'static str,
     effect: Effect,
-    /// From a line with its end, and a number below [`STEP`] that varies the damage.
+    /// From a line with its end, and a number below [`STRIDE`] that varies the damage.
     apply: fn(&str, usize) -> String,
 }
 
@@ -39,82 +39,82 @@ enum Effect {
     ChangesNumber,
 }
 
-const DAMAGES: [Damage; 11] = [
-    Damage {
+const CORRUPTIONS: [Corruption; 11] = [
+    Corruption {
         name: "foreign text",
         effect: Effect::Destroys,
         apply: |_, _| "Killed\n".to_owned(),
     },
-    Damage {
+    Corruption {
         name: "zeros after a crash",
         effect: Effect::Destroys,
         apply: |line, _| "\0".repeat(line.len()) + "\n",
     },
-    Damage {
+    Corruption {
         name: "a stray quote",
         effect: Effect::Garbles,
         apply: |line, _| format!("\"{line}"),
     },
-    Damage {
+    Corruption {
         name: "a lost beginning",
         effect: Effect::Garbles,
         apply: |line, _| line[line.floor_char_boundary(line.len() / 2)..].to_owned(),
     },
-    Damage {
+    Corruption {
         name: "a lost end",
         effect: Effect::Garbles,
         apply: |line, _| format!("{}\n", &line[..line.floor_char_boundary(line.len() / 2)]),
     },
-    Damage {
+    Corruption {
         name: "a lost line break",
         effect: Effect::Garbles,
         apply: |line, _| line.trim_end().to_owned(),
     },
-    Damage {
+    Corruption {
         name: "a lost line",
         effect: Effect::ChangesLines,
         apply: |_, _| String::new(),
     },
-    Damage {
+    Corruption {
         name: "a repeated line",
         effect: Effect::ChangesLines,
         apply: |line, _| line.repeat(2),
     },
-    Damage {
+    Corruption {
         name: "a wrong digit",
         effect: Effect::ChangesNumber,
-        apply: |line, nth| with_first_digit(line, nth, |digit| ((digit + 1) % 10).to_string()),
+        apply: |line, nth| replace_first_digit(line, nth, |digit| ((digit + 1) % 10).to_string()),
     },
-    Damage {
+    Corruption {
         name: "a repeated digit",
         effect: Effect::ChangesNumber,
-        apply: |line, nth| with_first_digit(line, nth, |digit| format!("{digit}{digit}")),
+        apply: |line, nth| replace_first_digit(line, nth, |digit| format!("{digit}{digit}")),
     },
-    Damage {
+    Corruption {
         name: "a lost digit",
         effect: Effect::ChangesNumber,
-        apply: |line, nth| with_first_digit(line, nth, |_| String::new()),
+        apply: |line, nth| replace_first_digit(line, nth, |_| String::new()),
     },
 ];
 
 /// Replaces the first digit of the `nth` number of a line. After the last number comes the first.
-fn with_first_digit(line: &str, nth: usize, replace: fn(u8) -> String) -> String {
+fn replace_first_digit(line: &str, nth: usize, replace: fn(u8) -> String) -> String {
     let bytes = line.as_bytes();
-    let begins_number =
+    let starts_number =
         |&at: &usize| bytes[at].is_ascii_digit() && (at == 0 || !bytes[at - 1].is_ascii_digit());
 
     let mut damaged = line.to_owned();
-    if let Some(at) = (0..bytes.len()).filter(begins_number).cycle().nth(nth) {
+    if let Some(at) = (0..bytes.len()).filter(starts_number).cycle().nth(nth) {
         damaged.replace_range(at..=at, &replace(bytes[at] - b'0'));
     }
     damaged
 }
 
-impl Damage {
+impl Corruption {
     /// Damages the line with the index `first`, and each tenth after it.
-    fn of_text(&self, text: &str, first: usize) -> String {
+    fn corrupt(&self, text: &str, first: usize) -> String {
         let mut lines: Vec<String> = text.split_inclusive('\n').map(str::to_owned).collect();
-        for line in lines.iter_mut().skip(first).step_by(STEP) {
+        for line in lines.iter_mut().skip(first).step_by(STRIDE) {
             *line = (self.apply)(line, first);
         }
         lines.concat()
@@ -130,48 +130,48 @@ struct Calibration {
     warnings: Vec<String>,
     /// Per second, like `rates_of_operations`.
     rates: BTreeMap<String, f64>,
-    rates_of_operations: BTreeMap<String, f64>,
+    operation_rates: BTreeMap<String, f64>,
     /// In nanoseconds.
-    typical_times: BTreeMap<String, f64>,
+    typical_latencies: BTreeMap<String, f64>,
 }
 
 impl Calibration {
     /// `None` if the file cannot be read.
     fn new(name: &str, text: &str) -> Option<Calibration> {
-        let file = MeasurementFile::read(name, text.as_bytes(), Purpose::Calibration).ok()?;
+        let file = MeasurementFile::read(name, text.as_bytes(), ReadPurpose::Calibration).ok()?;
         let mut calibration = Calibration {
             lines: file.lines().clone(),
             ..Calibration::default()
         };
 
         if let Ok(fragment) = fragment(vec![file], &LocationAliases::new()) {
-            calibration.add_numbers("", &fragment.text.parse().expect(&fragment.text));
+            calibration.collect_values("", &fragment.text.parse().expect(&fragment.text));
             calibration.text = Some(fragment.text);
             calibration.warnings = fragment.warnings;
         }
         Some(calibration)
     }
 
-    fn add_numbers(&mut self, path: &str, table: &Table) {
+    fn collect_values(&mut self, path: &str, table: &Table) {
         if let Some(arrivals) = table.get("arrivals") {
             let rate = arrivals["poisson"].as_str().unwrap().trim_end_matches("/s");
             let rate: f64 = rate.parse().unwrap();
             self.rates.insert(path.to_owned(), rate);
 
             let mix = table.get("mix").and_then(Value::as_table);
-            for (operation, share) in mix.into_iter().flatten() {
+            for (operation, fraction) in mix.into_iter().flatten() {
                 let name = format!("{path}.{operation}");
-                self.rates_of_operations.insert(name, rate * number(share));
+                self.operation_rates.insert(name, rate * number(fraction));
             }
             return;
         }
 
         for (key, value) in table {
             let path = format!("{path}.{key}");
-            if let Some(nanos) = typical_time(value) {
-                self.typical_times.insert(path, nanos);
+            if let Some(nanos) = typical_latency(value) {
+                self.typical_latencies.insert(path, nanos);
             } else if let Some(inner) = value.as_table() {
-                self.add_numbers(&path, inner);
+                self.collect_values(&path, inner);
             }
         }
     }
@@ -179,9 +179,11 @@ impl Calibration {
     /// A warning that the intact file has, too, says nothing about the damage, even if its numbers
     /// differ.
     fn has_new_warning(&self, intact: &Calibration) -> bool {
-        let words = |warning: &String| warning.replace(|c: char| !c.is_alphabetic(), "");
-        let known: BTreeSet<String> = intact.warnings.iter().map(words).collect();
-        self.warnings.iter().any(|it| !known.contains(&words(it)))
+        let normalize = |warning: &String| warning.replace(|c: char| !c.is_alphabetic(), "");
+        let baseline: BTreeSet<String> = intact.warnings.iter().map(normalize).collect();
+        self.warnings
+            .iter()
+            .any(|warning| !baseline.contains(&normalize(warning)))
     }
 }
 
@@ -190,29 +192,32 @@ fn number(value: &Value) -> f64 {
 }
 
 /// The median of a distribution of times, or the least time if that is all it has.
-fn typical_time(value: &Value) -> Option<f64> {
+fn typical_latency(value: &Value) -> Option<f64> {
     if let Some(text) = value.as_str() {
         let has_unit = text.ends_with('s');
         return edgelag_base::parse_measured_nanos(text, 1.0).filter(|_| has_unit);
     }
     let Some(knots) = value.get("quantiles") else {
-        return typical_time(value.get("p50").or_else(|| value.get("by"))?);
+        return typical_latency(value.get("p50").or_else(|| value.get("by"))?);
     };
 
     let knots = knots.as_array()?;
     let above = knots.iter().position(|knot| number(&knot["at"]) >= 0.5)?;
     let [low, high] = [&knots[above - 1], &knots[above]];
     let progress = (0.5 - number(&low["at"])) / (number(&high["at"]) - number(&low["at"]));
-    let [low, high] = [typical_time(&low["value"])?, typical_time(&high["value"])?];
+    let [low, high] = [
+        typical_latency(&low["value"])?,
+        typical_latency(&high["value"])?,
+    ];
     Some(low + progress * (high - low))
 }
 
 /// Describes the numbers that differ too much. One that is missing is 0.
-fn changes(before: &BTreeMap<String, f64>, after: &BTreeMap<String, f64>) -> Vec<String> {
+fn excessive_changes(before: &BTreeMap<String, f64>, after: &BTreeMap<String, f64>) -> Vec<String> {
     let mut changes = Vec::new();
     for (name, before) in before {
         let after = after.get(name).copied().unwrap_or(0.0);
-        if (after - before).abs() > (MAX_CHANGE + ROUNDING) * before {
+        if (after - before).abs() > (MAX_CHANGE + ROUNDING_TOLERANCE) * before {
             changes.push(format!("{name} is {after} instead of {before}"));
         }
     }
@@ -220,26 +225,26 @@ fn changes(before: &BTreeMap<String, f64>, after: &BTreeMap<String, f64>) -> Vec
 }
 
 /// How the account of the lines of a damaged `text` breaks the property.
-fn faults_of_account(text: &str, damaged: &Calibration, destroyed: usize) -> Vec<String> {
-    let mut faults = Vec::new();
+fn line_count_violations(text: &str, damaged: &Calibration, destroyed: usize) -> Vec<String> {
+    let mut violations = Vec::new();
     let lines = &damaged.lines;
     let total = text.lines().count();
     let skipped = lines.unneeded() + lines.unreadable();
     if lines.read() + skipped != total || skipped < destroyed {
-        faults.push(format!("of {total} lines: {lines:?}"));
+        violations.push(format!("of {total} lines: {lines:?}"));
     }
 
     let Some(fragment) = &damaged.text else {
-        return faults;
+        return violations;
     };
     if skipped > 0 && !fragment.contains(&format!("{} of {total} lines read", lines.read())) {
-        faults.push(format!("{skipped} skipped lines are not reported"));
+        violations.push(format!("{skipped} skipped lines are not reported"));
     }
     let warning = format!("{} of {total} lines cannot be read", lines.unreadable());
     if lines.unreadable() > 0 && !damaged.warnings.concat().contains(&warning) {
-        faults.push(format!("no warning says: {warning}"));
+        violations.push(format!("no warning says: {warning}"));
     }
-    faults
+    violations
 }
 
 fn silent_changes(intact: &Calibration, damaged: &Calibration, effect: Effect) -> Vec<String> {
@@ -247,54 +252,58 @@ fn silent_changes(intact: &Calibration, damaged: &Calibration, effect: Effect) -
         return Vec::new();
     }
 
-    let mut found = changes(&intact.rates, &damaged.rates);
+    let mut changes = excessive_changes(&intact.rates, &damaged.rates);
     if matches!(effect, Effect::Destroys | Effect::Garbles) {
-        let rates = &damaged.rates_of_operations;
-        found.extend(changes(&intact.rates_of_operations, rates));
+        let rates = &damaged.operation_rates;
+        changes.extend(excessive_changes(&intact.operation_rates, rates));
 
         // A time that is missing misleads nobody.
-        let mut times = intact.typical_times.clone();
-        times.retain(|name, _| damaged.typical_times.contains_key(name));
-        found.extend(changes(&times, &damaged.typical_times));
+        let mut latencies = intact.typical_latencies.clone();
+        latencies.retain(|name, _| damaged.typical_latencies.contains_key(name));
+        changes.extend(excessive_changes(&latencies, &damaged.typical_latencies));
     }
-    found
+    changes
 }
 
 #[test]
 #[ignore = "slow"]
-fn damage_to_one_line_in_ten_is_harmless_or_reported() {
-    let mut faults = Vec::new();
+fn corruption_is_harmless_or_reported() {
+    let mut violations = Vec::new();
     for (name, text) in specimens() {
         let intact = Calibration::new(name, &text).expect(name);
         assert_eq!(intact.lines.unreadable(), 0, "{name}");
 
-        for damage in &DAMAGES {
-            for first in 0..STEP.min(text.lines().count()) {
-                let damaged_text = damage.of_text(&text, first);
+        for corruption in &CORRUPTIONS {
+            for first in 0..STRIDE.min(text.lines().count()) {
+                let damaged_text = corruption.corrupt(&text, first);
                 let Some(damaged) = Calibration::new(name, &damaged_text) else {
                     continue;
                 };
-                let destroyed = match damage.effect {
-                    Effect::Destroys => text.lines().skip(first).step_by(STEP).count(),
+                let destroyed = match corruption.effect {
+                    Effect::Destroys => text.lines().skip(first).step_by(STRIDE).count(),
                     _ => 0,
                 };
 
-                let mut found = faults_of_account(&damaged_text, &damaged, destroyed);
-                found.extend(silent_changes(&intact, &damaged, damage.effect));
-                let case = format!("{name}, {} from line {}", damage.name, first + 1);
-                faults.extend(found.iter().map(|fault| format!("{case}: {fault}")));
+                let mut case_violations = line_count_violations(&damaged_text, &damaged, destroyed);
+                case_violations.extend(silent_changes(&intact, &damaged, corruption.effect));
+                let case = format!("{name}, {} from line {}", corruption.name, first + 1);
+                violations.extend(
+                    case_violations
+                        .iter()
+                        .map(|violation| format!("{case}: {violation}")),
+                );
             }
         }
     }
 
-    assert!(faults.is_empty(), "{}", faults.join("\n"));
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
 /// Rejecting everything would obey the property, and so would a result in which the test finds
 /// nothing.
 #[test]
-fn a_log_with_some_foreign_lines_still_gives_its_numbers() {
-    let mut with_rates = 0;
+fn log_with_junk_lines_still_calibrates() {
+    let mut files_with_rates = 0;
     for (name, text) in specimens() {
         // A JSON value of many lines is read as a whole, or not at all.
         let is_document = serde_json::from_str::<serde_json::Value>(&text).is_ok();
@@ -303,17 +312,21 @@ fn a_log_with_some_foreign_lines_still_gives_its_numbers() {
         }
 
         let intact = Calibration::new(name, &text).expect(name);
-        let damaged = Calibration::new(name, &DAMAGES[0].of_text(&text, 5)).expect(name);
-        assert!(!damaged.typical_times.is_empty(), "{name}");
-        assert_eq!(changes(&intact.rates, &damaged.rates), [""; 0], "{name}");
-        with_rates += usize::from(!damaged.rates.is_empty());
+        let damaged = Calibration::new(name, &CORRUPTIONS[0].corrupt(&text, 5)).expect(name);
+        assert!(!damaged.typical_latencies.is_empty(), "{name}");
+        assert_eq!(
+            excessive_changes(&intact.rates, &damaged.rates),
+            [""; 0],
+            "{name}"
+        );
+        files_with_rates += usize::from(!damaged.rates.is_empty());
     }
 
-    assert!(with_rates >= 14, "{with_rates}");
+    assert!(files_with_rates >= 14, "{files_with_rates}");
 }
 
 #[test]
-fn every_format_has_a_specimen() {
+fn every_format_has_specimen() {
     let mut results = String::new();
     for (name, text) in specimens() {
         results += &match try_calibrate(name, &text) {
@@ -322,8 +335,8 @@ fn every_format_has_a_specimen() {
         };
     }
 
-    let refusal = try_calibrate("letter", "Dear Sir").unwrap_err().to_string();
-    let (_, formats) = refusal.split_once("known formats are ").unwrap();
+    let message = try_calibrate("letter", "Dear Sir").unwrap_err().to_string();
+    let (_, formats) = message.split_once("known formats are ").unwrap();
     for format in formats.split(", ") {
         assert!(
             results.contains(&format!("format: {format}\n")),

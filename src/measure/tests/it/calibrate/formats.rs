@@ -5,13 +5,13 @@ use indoc::indoc;
 use edgelag_test_support::measurement_files::{compact, samples};
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::calibrated;
+use super::calibrate;
 
 #[test]
-fn samples_have_their_quantiles() {
+fn raw_samples_yield_expected_quantiles() {
     let mut fragments = Transcript::default();
     for (name, text) in samples() {
-        let text = calibrated(name, &text);
+        let text = calibrate(name, &text);
         for (quantile, expected) in [("p50 ", 50.5), ("p90 ", 90.5)] {
             let Some((_, rest)) = text.split_once(quantile) else {
                 panic!("{name}: no {quantile}\n{text}");
@@ -70,7 +70,7 @@ const OTLP_HISTOGRAM: &str = r#"
 /// 50 samples up to 10 ms, 40 more up to 100 ms and 10 up to 1 s: p90 is exactly 100 ms, and half
 /// of the second bucket is 70%.
 #[test]
-fn histograms_are_interpolated_in_their_buckets() {
+fn interpolates_within_histogram_buckets() {
     let counts = prometheus_histogram(["500", "900", "1000"]);
     // `rate(…[5m])` has the same samples, divided by 300 s.
     let rates = prometheus_histogram(["1.6666666666666667", "3", "3.3333333333333335"]);
@@ -79,12 +79,12 @@ fn histograms_are_interpolated_in_their_buckets() {
 
     let mut fragments = Transcript::default();
     for (name, text) in [("prometheus", counts), ("rates", rates), ("otlp", otlp)] {
-        let text = calibrated(name, &text);
-        for words in [
+        let text = calibrate(name, &text);
+        for expected in [
             "reads, 1000 samples: p50 10ms (bucket 0ns to 10ms), p90 100ms (bucket 10ms to 100ms)",
             r#"{ at = 0.5, value = "10ms" }, { at = 0.9, value = "100ms" }"#,
         ] {
-            assert!(text.contains(words), "{name}: no {words}\n{text}");
+            assert!(text.contains(expected), "{name}: no {expected}\n{text}");
         }
         fragments.add(name, text);
     }
@@ -143,8 +143,8 @@ const PGBENCH_INTERVALS: &str = "\
 fn percentile_table() -> String {
     let mut table = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n".to_owned();
     for time in 1..=100 {
-        let share = f64::from(time) / 100.0;
-        table += &format!("  {time}.000 {share:.12}  {}  1.00\n", time * 10);
+        let q = f64::from(time) / 100.0;
+        table += &format!("  {time}.000 {q:.12}  {}  1.00\n", time * 10);
     }
     table
 }
@@ -152,26 +152,26 @@ fn percentile_table() -> String {
 /// Files with percentiles become tables of percentiles. What a file cannot tell is missing, and
 /// said.
 #[test]
-fn summaries_give_what_they_have() {
+fn summaries_yield_available_statistics() {
     let mut fragments = Transcript::default();
-    let mut gives = |name: &str, file: &str, words: &str| {
-        let text = calibrated(name, file);
-        assert!(text.contains(words), "no {words}\n{text}");
+    let mut check = |name: &str, file: &str, expected: &str| {
+        let text = calibrate(name, file);
+        assert!(text.contains(expected), "no {expected}\n{text}");
         fragments.add(name, text);
     };
 
-    gives(
+    check(
         "a.txt",
         CLOUDWATCH,
         r#"read = { p50 = "12.5ms", "p99.9" = "250ms" }"#,
     );
-    gives("a.csv", DASHBOARD, r#"p50 = "12.5ms", p99 = "1.25s""#);
-    gives(
+    check("a.csv", DASHBOARD, r#"p50 = "12.5ms", p99 = "1.25s""#);
+    check(
         "a.csv",
         DASHBOARD_WITH_COMMAS,
         r#"read = { p50 = "13ms", p99 = "1.25s" }"#,
     );
-    gives(
+    check(
         "a.csv",
         indoc! {"
             operation,p50,p99
@@ -180,33 +180,33 @@ fn summaries_give_what_they_have() {
         "},
         r#"write = { p50 = "20ms", p99 = "90ms" }"#,
     );
-    gives(
+    check(
         "a.csv",
         "operation,p50,p99\nread,12 ms,80 ms\n",
         "the mean is a guess: any above 6.68ms is possible",
     );
-    gives(
+    check(
         "a.csv",
         REDIS_BENCHMARK,
         r#"read = { p50 = "2ms", p99 = "9ms", mean = "3ms" }"#,
     );
-    gives("a.txt", YCSB, r#"p95 = "900us", p99 = "1.9ms""#);
-    gives(
+    check("a.txt", YCSB, r#"p95 = "900us", p99 = "1.9ms""#);
+    check(
         "a.txt",
         &percentile_table(),
         "1000 samples: least 1ms, p50 50ms, p90 90ms, p95 95ms, p99 99ms",
     );
-    gives(
+    check(
         "mtr-fra-sin.txt",
         MTR,
         r#"FRA.SIN.shifted = { by = "159ms", rest.exponential.mean = "3ms" }"#,
     );
-    gives(
+    check(
         "from-fra.txt",
         FPING_SUMMARY,
         r#"FRA.SIN.shifted = { by = "159ms""#,
     );
-    gives(
+    check(
         "a.log",
         PGBENCH_INTERVALS,
         r#"by = "10ms", rest.exponential.mean = "50ms""#,

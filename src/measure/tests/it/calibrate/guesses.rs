@@ -2,21 +2,21 @@
 
 use serde_json::{Value, json};
 
-use edgelag_measure::{LocationAliases, MeasurementFile, Purpose, fragment};
+use edgelag_measure::{LocationAliases, MeasurementFile, ReadPurpose, fragment};
 use edgelag_test_support::measurement_files::line;
-use edgelag_test_support::phrases::assert_says;
+use edgelag_test_support::phrases::assert_contains_all;
 
-use super::{calibrated, try_calibrate};
+use super::{calibrate, try_calibrate};
 
 /// The warnings of a calibration with these files, one in each line.
 #[track_caller]
 fn warnings(texts: &[&str]) -> String {
-    let read = |text: &&str| MeasurementFile::read("a", text.as_bytes(), Purpose::Calibration);
+    let read = |text: &&str| MeasurementFile::read("a", text.as_bytes(), ReadPurpose::Calibration);
     let files = texts.iter().map(|text| read(text).unwrap()).collect();
     let aliases = [("10.0.0.1", "FRA"), ("10.0.0.2", "SIN")]
         .into_iter()
         .filter(|(address, _)| texts.concat().contains(address))
-        .map(|(address, at)| (address.to_owned(), at.to_owned()));
+        .map(|(address, location)| (address.to_owned(), location.to_owned()));
     fragment(files, &aliases.collect::<LocationAliases>())
         .unwrap()
         .warnings
@@ -24,39 +24,39 @@ fn warnings(texts: &[&str]) -> String {
 }
 
 /// 10 requests a second for 20 s, each with the fields that its number gives.
-fn log(own: impl Fn(usize) -> String) -> String {
+fn log(extra_fields: impl Fn(usize) -> String) -> String {
     (0..200)
-        .map(|at| line("10.0.0.1", 21, at / 10, &own(at)))
+        .map(|index| line("10.0.0.1", 21, index / 10, &extra_fields(index)))
         .collect()
 }
 
 #[test]
-fn a_field_with_a_unit_is_the_time() {
+fn field_with_time_unit_is_latency() {
     for text in [
-        log(|at| format!(r#"{} "r@docker" "http://10.0.0.1:80" 12ms"#, 1000 + at)),
-        log(|at| format!("12000us {}", 1000 + at)),
-        log(|at| format!("took=0.012s ttl=60s {}", 1000 + at)),
-        log(|at| format!("0.012 {}", 1000 + at)),
+        log(|index| format!(r#"{} "r@docker" "http://10.0.0.1:80" 12ms"#, 1000 + index)),
+        log(|index| format!("12000us {}", 1000 + index)),
+        log(|index| format!("took=0.012s ttl=60s {}", 1000 + index)),
+        log(|index| format!("0.012 {}", 1000 + index)),
     ] {
-        assert_says(&calibrated("a", &text), &[r#"read = "12ms""#]);
+        assert_contains_all(&calibrate("a", &text), &[r#"read = "12ms""#]);
         assert_eq!(warnings(&[&text]), "");
     }
 }
 
 #[test]
-fn a_whole_number_is_only_guessed_to_be_a_time() {
-    let sizes = log(|at| format!("452 {}", 6000 + at));
-    assert_says(&warnings(&[&sizes]), &["the times are a guess: field 1 "]);
+fn warns_when_guessing_integer_is_latency() {
+    let sizes = log(|index| format!("452 {}", 6000 + index));
+    assert_contains_all(&warnings(&[&sizes]), &["the times are a guess: field 1 "]);
 
     let times = log(|_| "0.012".to_owned());
-    assert_says(&warnings(&[&times, &sizes]), &["the times are a guess"]);
+    assert_contains_all(&warnings(&[&times, &sizes]), &["the times are a guess"]);
 
-    let named = log(|at| format!("request_length={}", 6000 + at));
-    assert_says(&calibrated("a", &named), &["this log has no times"]);
+    let named = log(|index| format!("request_length={}", 6000 + index));
+    assert_contains_all(&calibrate("a", &named), &["this log has no times"]);
 }
 
 #[test]
-fn a_table_decides_what_its_commas_mean() {
+fn infers_decimal_separator_from_table() {
     for (rows, median) in [
         ("read;1,200 ms;2,400.5 ms;", "1.2s"),
         ("read;1,200 ms;2.5 s;", "1.2s"),
@@ -67,13 +67,13 @@ fn a_table_decides_what_its_commas_mean() {
         ("read;0,120 ms;2,400 ms;", "120us"),
         ("read;1,200 ms;2,400 ms;\nwrite;0.5 ms;3 ms;", "1.2s"),
     ] {
-        let text = calibrated("a", &format!("operation;p50;p99;count\n{rows}\n"));
-        assert_says(&text, &[&format!(r#"read = {{ p50 = "{median}""#)]);
+        let text = calibrate("a", &format!("operation;p50;p99;count\n{rows}\n"));
+        assert_contains_all(&text, &[&format!(r#"read = {{ p50 = "{median}""#)]);
     }
 
     for row in ["read;1,200 ms;2,400 ms;", "read;1 ms;2 ms;1,200 req/s"] {
         let error = try_calibrate("a", &format!("operation;p50;p99;count\n{row}\n"));
-        assert_says(&error.unwrap_err().to_string(), &["is ambiguous", "1.200"]);
+        assert_contains_all(&error.unwrap_err().to_string(), &["is ambiguous", "1.200"]);
     }
 }
 
@@ -96,30 +96,30 @@ fn response(series: &[Value]) -> String {
 
 /// 100 requests a second. One of the summed counters restarts.
 #[test]
-fn a_sum_of_counters_does_not_restart_from_zero() {
+fn handles_partial_reset_in_summed_counters() {
     for lost in [0, 10_000, 500_000, 1_000_000] {
         let counts: Vec<usize> = (0..11)
             .map(|minute| 1_000_000 + 6000 * minute - if minute > 5 { lost } else { 0 })
             .collect();
         let text = response(&histogram(&json!({}), "0.1", &counts));
-        assert_says(&calibrated("a", &text), &["\"100/s\""]);
+        assert_contains_all(&calibrate("a", &text), &["\"100/s\""]);
         assert_eq!(warnings(&[&text]).contains("1 restart"), lost > 0);
     }
 
     let increases = [3600, 3700, 3500, 3600, 3650, 3550];
     let text = response(&histogram(&json!({}), "0.1", &increases));
-    assert_says(&calibrated("a", &text), &["\"1/s\"", "increase(…[1h])"]);
+    assert_contains_all(&calibrate("a", &text), &["\"1/s\"", "increase(…[1h])"]);
 }
 
 #[test]
-fn hits_in_a_histogram_are_traffic_but_not_the_store() {
-    let of = |status: &str, bound: &str| {
+fn histogram_hits_affect_rate_but_not_service_time() {
+    let series_for = |status: &str, bound: &str| {
         let labels = json!({ "__name__": "a_seconds_bucket", "cache_status": status });
         histogram(&labels, bound, &[0, 6000, 12_000])
     };
-    let text = response(&[of("HIT", "0.001"), of("MISS", "0.1")].concat());
-    assert_says(
-        &calibrated("a", &text),
+    let text = response(&[series_for("HIT", "0.001"), series_for("MISS", "0.1")].concat());
+    assert_contains_all(
+        &calibrate("a", &text),
         &[
             "\"200/s\"",
             "12000 samples: p50 50ms",
@@ -129,27 +129,27 @@ fn hits_in_a_histogram_are_traffic_but_not_the_store() {
 }
 
 #[test]
-fn the_unit_of_buckets_is_named_or_said_to_be_assumed() {
+fn warns_when_assuming_bucket_unit() {
     for (labels, bound, assumed) in [
         (json!({}), "50", Some("seconds")),
         (json!({}), "5000", Some("milliseconds")),
         (json!({ "__name__": "a_bucket" }), "50", Some("seconds")),
         (json!({ "__name__": "a_ms_bucket" }), "50", None),
     ] {
-        let said = warnings(&[&response(&histogram(&labels, bound, &[0, 60, 120]))]);
-        let unit = said.split_once("bucket unit; edgelag assumes ");
+        let output = warnings(&[&response(&histogram(&labels, bound, &[0, 60, 120]))]);
+        let unit = output.split_once("bucket unit; edgelag assumes ");
         assert_eq!(unit.and_then(|(_, rest)| rest.lines().next()), assumed);
     }
 }
 
 #[test]
-fn cloudfront_says_that_queries_are_no_keys() {
-    for (query, is_said) in [("key=1", true), ("-", false)] {
+fn warns_that_cloudfront_keys_omit_query() {
+    for (query, should_warn) in [("key=1", true), ("-", false)] {
         let text = format!(
             "#Fields: date time x-edge-location cs-method cs-uri-stem cs-uri-query sc-status\n\
              2026-01-05\t10:00:00\tFRA56-C1\tGET\t/kv\t{query}\t200\n"
         );
-        assert_eq!(warnings(&[&text]).contains("`cs-uri-query`"), is_said);
+        assert_eq!(warnings(&[&text]).contains("`cs-uri-query`"), should_warn);
     }
 }
 
@@ -161,10 +161,10 @@ fn requests(address: &str, seconds: impl Iterator<Item = usize>) -> String {
 }
 
 #[test]
-fn locations_that_were_recorded_at_different_times_are_reported() {
+fn warns_on_disjoint_recording_windows() {
     let first = requests("10.0.0.1", 0..200);
     for later in [200..400, 3000..3200] {
-        assert_says(
+        assert_contains_all(
             &warnings(&[&first, &requests("10.0.0.2", later)]),
             &["10.0.0.1 has 5/s instead of 10/s, 10.0.0.2 has 5/s instead of 10/s"],
         );
@@ -175,28 +175,28 @@ fn locations_that_were_recorded_at_different_times_are_reported() {
 #[test]
 fn bursts_are_reported() {
     let bursts = requests("10.0.0.1", (0..3600).filter(|second| second % 300 < 10));
-    assert_says(
+    assert_contains_all(
         &warnings(&[&bursts]),
         &["between 11 pauses, the requests came at 10/s, but the mean is 0.363/s"],
     );
 
     let steady: String = (0..120)
-        .map(|at| line("10.0.0.1", 21, 30 * at, "0.010"))
+        .map(|index| line("10.0.0.1", 21, 30 * index, "0.010"))
         .collect();
     assert_eq!(warnings(&[&steady]), "");
 }
 
 #[test]
-fn values_of_no_requests_are_reported() {
-    for (row, is_said) in [("SIN,0,900", true), ("SIN,0,0", false), ("SIN,0,", false)] {
+fn rejects_latency_with_zero_count() {
+    for (row, should_fail) in [("SIN,0,900", true), ("SIN,0,0", false), ("SIN,0,", false)] {
         let text = format!("location,count,p50_ms\nFRA,1000,100\n{row}\n");
-        let file = MeasurementFile::read("a", text.as_bytes(), Purpose::Validation);
-        assert_eq!(file.is_err(), is_said, "{row}");
+        let file = MeasurementFile::read("a", text.as_bytes(), ReadPurpose::Validation);
+        assert_eq!(file.is_err(), should_fail, "{row}");
     }
 }
 
 #[test]
-fn rates_are_converted_and_added_over_instances() {
+fn converts_and_sums_instance_rates() {
     for table in [
         "requests_per_minute,p50_ms\n600,5",
         "requests/day,p50_ms\n864k,5",
@@ -206,10 +206,10 @@ fn rates_are_converted_and_added_over_instances() {
         "rps,read_p50_ms,write_p50_ms\n10,5,5",
         "time,pod,rps,p50_ms\n1,a,4,5\n1,b,4,5\n2,a,6,5\n2,c,6,5",
     ] {
-        assert_says(&calibrated("a", table), &["\"10/s\""]);
+        assert_contains_all(&calibrate("a", table), &["\"10/s\""]);
     }
 
-    for unclear in [
+    for ambiguous_table in [
         "rps,p50_ms\n4,5\n6,5",
         "time,pod,rps,p50_ms\n1,a,4,5\n1,a,4,5",
         "time,pod,rps,p50_ms\n1,a,4,5\n1,b,4,5\n2,c,4,5",
@@ -217,12 +217,15 @@ fn rates_are_converted_and_added_over_instances() {
         "operation,p50_ms,read_p50_ms\nread,900,10",
         "time,pod,rps,p50_ms\n1,a,4,5\n2,b,6,5",
     ] {
-        assert!(try_calibrate("a", unclear).is_err(), "{unclear}");
+        assert!(
+            try_calibrate("a", ambiguous_table).is_err(),
+            "{ambiguous_table}"
+        );
     }
 }
 
 #[test]
-fn a_column_name_is_parsed_whole_or_not_used() {
+fn ignores_partially_recognized_column_names() {
     let table = |name: &str| format!("operation,p50_ms,{name}\nread,5,900\n");
     for (name, percentile) in [
         ("p99_9_ms", "p99.9"),
@@ -231,8 +234,8 @@ fn a_column_name_is_parsed_whole_or_not_used() {
         ("99_9th percentile (ms)", "p99.9"),
         ("latency_ms_quantile_0_999", "p99.9"),
     ] {
-        assert_says(
-            &calibrated("a", &table(name)),
+        assert_contains_all(
+            &calibrate("a", &table(name)),
             &[&format!("\"{percentile}\" = \"900ms\"")],
         );
     }
@@ -245,7 +248,7 @@ fn a_column_name_is_parsed_whole_or_not_used() {
         "retry_rate",
         "hit_bytes",
     ] {
-        assert_says(
+        assert_contains_all(
             &warnings(&[&table(name)]),
             &[&format!("not used: `{name}`")],
         );
@@ -253,29 +256,29 @@ fn a_column_name_is_parsed_whole_or_not_used() {
 }
 
 #[test]
-fn only_a_mean_of_times_is_a_latency() {
-    let said = |name: &str| warnings(&[&format!("p50_ms,p99_ms,{name}\n10,90,20ms\n")]);
+fn ignores_non_latency_means() {
+    let warnings_for = |name: &str| warnings(&[&format!("p50_ms,p99_ms,{name}\n10,90,20ms\n")]);
     for name in ["avg_cpu", "mean connections"] {
-        assert_says(&said(name), &[&format!("not used: `{name}`")]);
+        assert_contains_all(&warnings_for(name), &[&format!("not used: `{name}`")]);
     }
     for name in ["avg", "mean_ms", "average latency"] {
-        assert!(!said(name).contains("not used"), "{name}");
+        assert!(!warnings_for(name).contains("not used"), "{name}");
     }
 }
 
 #[test]
-fn times_without_a_unit_are_rejected() {
-    for (text, is_said) in [
+fn rejects_unitless_latencies() {
+    for (text, should_fail) in [
         ("p50,p99\n0.35,0.9\n", true),
         ("p50,p99\n0.35s,0.9s\n", false),
         ("p50_s,p99_s\n0.35,0.9\n", false),
     ] {
-        assert_eq!(try_calibrate("a", text).is_err(), is_said, "{text}");
+        assert_eq!(try_calibrate("a", text).is_err(), should_fail, "{text}");
     }
 }
 
 #[test]
-fn the_round_trip_is_the_typical_time_in_any_column() {
+fn finds_typical_rtt_in_any_column() {
     for (names, cells) in [
         ("stddev_ms,mean_ms", "4,160"),
         ("jitter_ms,loss,rtt_ms", "3,0,160"),
@@ -283,6 +286,6 @@ fn the_round_trip_is_the_typical_time_in_any_column() {
         ("min_rtt_ms,avg_rtt_ms,max_rtt_ms", "100,160,300"),
     ] {
         let text = format!("source,destination,{names}\nFRA,SIN,{cells}\n");
-        assert_says(&calibrated("rtt.csv", &text), &["\"160ms\""]);
+        assert_contains_all(&calibrate("rtt.csv", &text), &["\"160ms\""]);
     }
 }

@@ -1,12 +1,12 @@
 //! Files that are made to exhaust the machine, or to break the result.
 
 use super::specimens::hdr_histogram;
-use super::{calibrated, try_calibrate};
+use super::{calibrate, try_calibrate};
 
 /// Each count of one byte takes 16 in memory, so each file would need at least 1 GiB.
 #[test]
 #[ignore = "slow"]
-fn a_small_histogram_log_cannot_fill_the_memory() {
+fn small_histogram_log_cannot_exhaust_memory() {
     for (intervals, buckets, reason) in [
         (1, 1 << 26, "too large when decompressed"),
         (64, 1 << 20, "too many buckets"),
@@ -22,9 +22,9 @@ fn a_small_histogram_log_cannot_fill_the_memory() {
     }
 }
 
-/// [`calibrated`] loads the result as a part of a scenario.
+/// [`calibrate`] loads the result as a part of a scenario.
 #[test]
-fn hidden_characters_in_names_leave_the_result_valid() {
+fn sanitizes_invisible_characters_in_names() {
     for hidden in ['\u{202e}', '\u{200b}', '\u{1b}', '\u{7f}', '\u{e0041}'] {
         let name = format!("a{hidden}b");
         for text in [
@@ -33,7 +33,7 @@ fn hidden_characters_in_names_leave_the_result_valid() {
             format!("from,to,rtt_ms\n{name},SIN,5\n"),
             format!("location,p50_ms,p99_ms,rps\n{name},12,80,5\n"),
         ] {
-            let result = calibrated(&name, &text);
+            let result = calibrate(&name, &text);
             assert!(!result.contains(hidden), "{result}");
             assert!(result.contains("own.a_b = {}"), "{result}");
         }

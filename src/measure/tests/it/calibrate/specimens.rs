@@ -16,8 +16,8 @@ const START: usize = 1_800_000_000;
 
 /// The name and the text of each file. A format with several layouts has one for each.
 pub(super) fn specimens() -> Vec<(&'static str, String)> {
-    let mut all = samples();
-    all.extend([
+    let mut files = samples();
+    files.extend([
         ("access.log", access_log()),
         ("cloudfront.log", cloudfront()),
         ("cloudflare.jsonl", cloudflare()),
@@ -40,55 +40,55 @@ pub(super) fn specimens() -> Vec<(&'static str, String)> {
         ("long.csv", LONG_MATRIX.to_owned()),
         ("wide.csv", WIDE_MATRIX.to_owned()),
     ]);
-    all
+    files
 }
 
 /// Methods and edges repeat after numbers of lines that share no factor with ten, so that damage
 /// to each tenth line hits all alike.
-fn method(at: usize) -> &'static str {
-    if at % 7 < 2 { "PUT" } else { "GET" }
+fn method(index: usize) -> &'static str {
+    if index % 7 < 2 { "PUT" } else { "GET" }
 }
 
-fn edge(at: usize) -> &'static str {
-    ["FRA", "SIN", "IAD"][at % 3]
+fn edge(index: usize) -> &'static str {
+    ["FRA", "SIN", "IAD"][index % 3]
 }
 
-fn indented(document: &Value) -> String {
+fn pretty_json(document: &Value) -> String {
     format!("{document:#}\n")
 }
 
 fn access_log() -> String {
-    lines("", |at, time| {
+    lines("", |index, time| {
         format!(
             "10.0.0.1 - - [21/Dec/2026:08:{:02}:{:02} +0000] \"{} /k HTTP/1.1\" 200 512 \"-\" \
              \"c\" 0.{time:03}",
-            at / 60,
-            at % 60,
-            method(at)
+            index / 60,
+            index % 60,
+            method(index)
         )
     })
 }
 
 fn cloudfront() -> String {
-    let head = "#Version: 1.0\n#Fields: date time x-edge-location cs-method sc-status \
+    let header = "#Version: 1.0\n#Fields: date time x-edge-location cs-method sc-status \
                 x-edge-result-type time-taken\n";
-    lines(head, |at, time| {
+    lines(header, |index, time| {
         format!(
             "2026-01-05\t10:{:02}:{:02}\t{}19-C1\t{}\t200\tMiss\t0.{time:03}",
-            at / 60,
-            at % 60,
-            edge(at),
-            method(at)
+            index / 60,
+            index % 60,
+            edge(index),
+            method(index)
         )
     })
 }
 
 fn cloudflare() -> String {
-    lines("", |at, time| {
+    lines("", |index, time| {
         let line = json!({
-            "EdgeStartTimestamp": START + at,
-            "EdgeColoCode": edge(at),
-            "ClientRequestMethod": method(at),
+            "EdgeStartTimestamp": START + index,
+            "EdgeColoCode": edge(index),
+            "ClientRequestMethod": method(index),
             "CacheCacheStatus": "miss",
             "EdgeTimeToFirstByteMs": time,
         });
@@ -98,14 +98,14 @@ fn cloudflare() -> String {
 
 /// A request of a user and its work in the store on each line.
 fn traces() -> String {
-    lines("", |at, time| {
-        let start = (START + at) as u64 * 1_000_000_000;
+    lines("", |index, time| {
+        let start = (START + index) as u64 * 1_000_000_000;
         let span = |id: &str, parent: &str| {
             json!({
-                "traceId": at.to_string(),
+                "traceId": index.to_string(),
                 "spanId": id,
                 "parentSpanId": parent,
-                "name": method(at),
+                "name": method(index),
                 "startTimeUnixNano": start.to_string(),
                 "endTimeUnixNano": (start + time * 1_000_000).to_string(),
             })
@@ -117,8 +117,8 @@ fn traces() -> String {
 
 /// The temporality is 1 for the counts since the last export, and 2 for those since the start.
 fn otlp_metrics(temporality: u8) -> String {
-    lines("", |at, _| {
-        let exports = if temporality == 1 { 1 } else { at + 1 };
+    lines("", |index, _| {
+        let exports = if temporality == 1 { 1 } else { index + 1 };
         let point = json!({
             "bucketCounts": ([60, 30, 10, 0].map(|count| count * exports)),
             "explicitBounds": [0.01, 0.1, 1],
@@ -135,7 +135,7 @@ fn otlp_metrics(temporality: u8) -> String {
 fn prometheus() -> String {
     let series = [("0.01", 600), ("0.1", 900), ("+Inf", 1000)].map(|(bound, count)| {
         let samples: Vec<String> = (1..=30)
-            .map(|at| format!(r#"  [{}, "{}"]"#, START + 60 * at, count * at))
+            .map(|index| format!(r#"  [{}, "{}"]"#, START + 60 * index, count * index))
             .collect();
         format!(
             " {{\"metric\": {{\"__name__\": \"a_seconds_bucket\", \"le\": \"{bound}\"}},\n \
@@ -155,12 +155,12 @@ fn cloudwatch() -> String {
         "ExtendedStatistics": { "p50": 0.01, "p99": 0.2 },
         "Unit": "Seconds",
     });
-    indented(&json!({ "Datapoints": vec![point; 5] }))
+    pretty_json(&json!({ "Datapoints": vec![point; 5] }))
 }
 
 fn panel() -> String {
-    lines("Time,p50,p99,requests\n", |at, _| {
-        format!("{},12 ms,80 ms,{} req/s", START + at, 30 + at % 3)
+    lines("Time,p50,p99,requests\n", |index, _| {
+        format!("{},12 ms,80 ms,{} req/s", START + index, 30 + index % 3)
     })
 }
 
@@ -176,38 +176,38 @@ pub(super) fn hdr_histogram(counts: &[u8]) -> String {
     encoder.write_all(counts).unwrap();
     let packed = encoder.finish().unwrap();
 
-    let head = [0x1c84_9314, packed.len() as u32].map(u32::to_be_bytes);
-    STANDARD.encode([head.as_flattened(), &packed].concat())
+    let header = [0x1c84_9314, packed.len() as u32].map(u32::to_be_bytes);
+    STANDARD.encode([header.as_flattened(), &packed].concat())
 }
 
 /// Intervals of 5 s, in which each of three tags has one sample of each time from 0 to 49 ms.
 fn hdr_log() -> String {
     let histogram = hdr_histogram(&[2; 50]);
-    lines("#[Histogram log format version 1.3]\n", |at, _| {
-        let tag = ["read", "write", "get"][at % 3];
-        format!("Tag={tag},{}.000,5.000,49.000,{histogram}", at / 3 * 5)
+    lines("#[Histogram log format version 1.3]\n", |index, _| {
+        let tag = ["read", "write", "get"][index % 3];
+        format!("Tag={tag},{}.000,5.000,49.000,{histogram}", index / 3 * 5)
     })
 }
 
 fn hdr_percentiles() -> String {
-    let head = "  Value  Percentile TotalCount 1/(1-Percentile)\n\n";
-    let rows = lines(head, |at, _| {
-        let rank = at + 1;
+    let header = "  Value  Percentile TotalCount 1/(1-Percentile)\n\n";
+    let rows = lines(header, |index, _| {
+        let rank = index + 1;
         format!("  {rank}.000 {:.6} {rank}0 1.00", rank as f64 / 100.0)
     });
     rows + "#[Mean    =  50.500, StdDeviation   =  28.866]\n"
 }
 
 fn aggregated_pgbench() -> String {
-    lines("", |at, _| {
-        format!("{} 100 5000000 0 10000 90000", START + 5 * at)
+    lines("", |index, _| {
+        format!("{} 100 5000000 0 10000 90000", START + 5 * index)
     })
 }
 
 fn mtr_json() -> String {
     let hub = |millis: u32| json!({ "host": "a", "Snt": 60, "Best": millis, "Avg": millis + 3 });
     let hubs = [hub(1), hub(9), hub(159)];
-    indented(&json!({ "report": { "mtr": { "dst": "sin.example" }, "hubs": hubs } }))
+    pretty_json(&json!({ "report": { "mtr": { "dst": "sin.example" }, "hubs": hubs } }))
 }
 
 /// Two runs in one file.

@@ -3,32 +3,32 @@
 use indoc::indoc;
 use snapbox::str;
 
-use edgelag_measure::{LocationAliases, MeasurementFile, Purpose, fragment};
+use edgelag_measure::{LocationAliases, MeasurementFile, ReadPurpose, fragment};
 use edgelag_test_support::measurement_files::{lines, millis, samples};
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-use super::calibrated;
+use super::calibrate;
 use super::specimens::specimens;
 
 /// A spreadsheet on Windows, a full disk, an editor that adds a byte order mark.
 #[test]
 #[ignore = "slow"]
-fn line_ends_and_a_truncated_end_change_nothing() {
+fn tolerates_crlf_bom_and_truncation() {
     for (name, text) in samples() {
-        let whole = calibrated(name, &text);
-        let from_windows = calibrated(name, &text.replace('\n', "\r\n"));
-        let marked = calibrated(name, &format!("\u{feff}{text}"));
-        let truncated = calibrated(name, &text[..text.len() - 20]);
+        let expected = calibrate(name, &text);
+        let with_crlf = calibrate(name, &text.replace('\n', "\r\n"));
+        let with_bom = calibrate(name, &format!("\u{feff}{text}"));
+        let truncated = calibrate(name, &text[..text.len() - 20]);
 
-        assert_eq!(from_windows, whole, "{name}");
-        assert_eq!(marked, whole, "{name}");
+        assert_eq!(with_crlf, expected, "{name}");
+        assert_eq!(with_bom, expected, "{name}");
         assert!(truncated.contains(" samples: "), "{name}");
     }
 }
 
 #[track_caller]
 fn fragment_or_error(name: &str, bytes: &[u8]) -> String {
-    let file = MeasurementFile::read(name, bytes, Purpose::Calibration).expect(name);
+    let file = MeasurementFile::read(name, bytes, ReadPurpose::Calibration).expect(name);
     match fragment(vec![file], &LocationAliases::new()) {
         Ok(fragment) => fragment.text,
         Err(error) => error.to_string(),
@@ -38,18 +38,18 @@ fn fragment_or_error(name: &str, bytes: &[u8]) -> String {
 /// PowerShell writes UTF-16, and Excel a byte order mark.
 #[test]
 #[ignore = "slow"]
-fn the_encoding_changes_nothing() {
+fn encoding_does_not_affect_result() {
     for (name, text) in specimens() {
         let expected = fragment_or_error(name, text.as_bytes());
 
-        let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+        let with_bom = format!("\u{feff}{}", text.replace('\n', "\r\n"));
         assert_eq!(
-            fragment_or_error(name, marked.as_bytes()),
+            fragment_or_error(name, with_bom.as_bytes()),
             expected,
             "{name}"
         );
         for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
-            let bytes: Vec<u8> = marked.encode_utf16().flat_map(to_bytes).collect();
+            let bytes: Vec<u8> = with_bom.encode_utf16().flat_map(to_bytes).collect();
             assert_eq!(fragment_or_error(name, &bytes), expected, "{name}");
         }
     }
@@ -58,17 +58,17 @@ fn the_encoding_changes_nothing() {
 /// 200 transactions, of which the first 50 take 60 ms more. 10 a second, so the warm-up ends after
 /// 5 s.
 #[test]
-fn a_warm_up_is_left_out() {
+fn excludes_warmup() {
     let mut log = String::new();
     for (number, time) in millis().chain(millis()).enumerate() {
-        let least = if number < 50 { 60 } else { 1 };
-        let latency_micros = (least + time % 10) * 1000;
+        let base_millis = if number < 50 { 60 } else { 1 };
+        let latency_micros = (base_millis + time % 10) * 1000;
         let second = 1_800_000_000 + number / 10;
         let micros = number % 10 * 100_000;
         log += &format!("0 {number} {latency_micros} 0 {second} {micros}\n");
     }
 
-    let text = calibrated("pgbench", &log);
+    let text = calibrate("pgbench", &log);
     assert!(
         text.contains("were slower than the rest (warm-up)"),
         "{text}"
@@ -84,7 +84,7 @@ fn a_warm_up_is_left_out() {
 /// Ten workers on a server that needs 10 ms for each request: the first waits for none, the tenth
 /// and all later ones for nine. Only the last one is fast, because the others have finished.
 #[test]
-fn times_of_a_saturated_server_are_refused() {
+fn rejects_saturated_server_latencies() {
     let mut text = "response-time,offset\n".to_owned();
     for request in 0..400u32 {
         let in_system = if request == 399 {
@@ -98,7 +98,7 @@ fn times_of_a_saturated_server_are_refused() {
     }
 
     assert_text(
-        refused(&text),
+        calibration_error(&text),
         str![[r#"
 cannot read file: no usable times or requests (format: hey)
   = note: the server was saturated: after the first requests, all had to wait. Their times are excluded. It serves 103/s; measure again with fewer workers
@@ -109,7 +109,7 @@ cannot read file: no usable times or requests (format: hey)
 
 /// Why a file cannot be read.
 #[track_caller]
-fn refused(text: &str) -> String {
+fn calibration_error(text: &str) -> String {
     super::try_calibrate("file", text)
         .expect_err(text)
         .to_string()
@@ -126,20 +126,20 @@ fn prometheus(series: &[(&str, &str)]) -> String {
 }
 
 #[test]
-fn files_without_usable_numbers_are_refused() {
-    let whole = prometheus(&[(r#""le":"0.1""#, "NaN"), (r#""le":"+Inf""#, "NaN")]);
+fn rejects_files_without_usable_data() {
+    let nan_response = prometheus(&[(r#""le":"0.1""#, "NaN"), (r#""le":"+Inf""#, "NaN")]);
 
     let mut messages = Transcript::default();
     for text in [
         &prometheus(&[])[..],
-        &whole,
-        &whole[..whole.len() - 9],
+        &nan_response,
+        &nan_response[..nan_response.len() - 9],
         "PING b.example (10.0.0.1) 56(84) bytes of data.\n\n3 packets transmitted, 0 received",
         "HOST: vm  Loss%   Snt   Avg  Best\n 1.|-- 10.1.1.1 0.0%  60  9.0 9.0\n 2.|-- ???  \
          100.0  60  0.0 0.0\n",
         "Running 20s test @ http://h\n  Thread Stats\n     50%   17.08ms\n     99%  709.05ms\n",
     ] {
-        messages.add(text, refused(text));
+        messages.add(text, calibration_error(text));
     }
 
     messages.assert_eq(stored(
@@ -149,7 +149,7 @@ fn files_without_usable_numbers_are_refused() {
 
 /// Labels, names of locations and names of files are not trusted.
 #[test]
-fn text_in_a_file_adds_no_settings() {
+fn prevents_toml_injection() {
     let label = r#""method":"GET\n[limits]\nmemory = \"1kB\"\n#""#;
     let query = prometheus(&[
         (label, "0.2"),
@@ -164,7 +164,7 @@ fn text_in_a_file_adds_no_settings() {
     "#};
 
     for text in [&query, matrix] {
-        let text = calibrated("file\n[limits]\nmemory = \"1kB\"", text);
+        let text = calibrate("file\n[limits]\nmemory = \"1kB\"", text);
         assert!(!text.contains("\n[limits]"), "{text}");
         assert!(text.contains("\\u{a}[limits]"), "{text}");
     }
@@ -172,7 +172,7 @@ fn text_in_a_file_adds_no_settings() {
 
 /// Two hosts in Frankfurt, and a location that edgelag does not know.
 #[test]
-fn sites_are_unique_and_have_known_locations() {
+fn merges_hosts_and_declares_unknown_locations() {
     let series = [
         (r#""le":"0.1","region":"fra.a""#, "9"),
         (r#""le":"0.1","region":"fra.b""#, "9"),
@@ -181,7 +181,7 @@ fn sites_are_unique_and_have_known_locations() {
         (r#""le":"+Inf","region":"fra.b""#, "9"),
         (r#""le":"+Inf","region":"dc-one""#, "9"),
     ];
-    let text = calibrated("file", &prometheus(&series));
+    let text = calibrate("file", &prometheus(&series));
 
     assert_eq!(text.matches("[site.FRA]").count(), 1, "{text}");
     assert!(text.contains("own.dc-one = {}"), "{text}");
@@ -201,10 +201,10 @@ fn two_buckets(name: &str, low: &str, high: &str, below_high: &str) -> String {
 
 /// 20% are below 100 ms, the highest bound; then 99%.
 #[test]
-fn times_above_all_buckets_have_no_percentiles() {
+fn overflow_bucket_yields_only_lower_bounds() {
     let name = r#""__name__":"http_request_duration_milliseconds_bucket","#;
     assert_text(
-        refused(&two_buckets(name, "10", "100", "2000")),
+        calibration_error(&two_buckets(name, "10", "100", "2000")),
         str![[r#"
 cannot read file: no usable times or requests (format: Prometheus query)
   = note: counters at one instant have no duration, so there is no rate; query increase(…[1h])
@@ -212,11 +212,11 @@ cannot read file: no usable times or requests (format: Prometheus query)
 "#]],
     );
 
-    let most_above = calibrated("file", &two_buckets("", "0.01", "0.1", "2000"));
+    let most_above = calibrate("file", &two_buckets("", "0.01", "0.1", "2000"));
     assert!(most_above.contains("p50 above 100ms"), "{most_above}");
     assert!(!most_above.contains("service.read"), "{most_above}");
 
-    let few_above = calibrated("file", &two_buckets(name, "10", "100", "9900"));
+    let few_above = calibrate("file", &two_buckets(name, "10", "100", "9900"));
     assert!(
         few_above.contains("p99 100ms (bucket 10ms to 100ms), p99.9 above 100ms"),
         "{few_above}"
@@ -225,14 +225,14 @@ cannot read file: no usable times or requests (format: Prometheus query)
 
 /// Versions of k6 before 0.31 do not write `expected_response`.
 #[test]
-fn the_status_tells_which_requests_of_k6_failed() {
+fn detects_k6_failures_by_status() {
     let text = indoc! {"
         metric_name,timestamp,metric_value,method,status
         http_req_duration,1,221.9,GET,200
         http_req_duration,2,1.9,GET,500
         http_req_duration,3,0,GET,0
     "};
-    let text = calibrated("file", text);
+    let text = calibrate("file", text);
     assert!(text.contains("2 of 3 requests failed"), "{text}");
     assert!(text.contains(r#"read = "221.9ms""#), "{text}");
     assert_text(
@@ -243,7 +243,7 @@ fn the_status_tells_which_requests_of_k6_failed() {
 
 /// The connection takes 4 ms, and failed requests 1 ms.
 #[test]
-fn a_client_time_is_reduced_by_the_round_trip() {
+fn subtracts_rtt_from_client_latency() {
     let text = lines(
         "metric_name,timestamp,metric_value,expected_response,method\n",
         |at, _| {
@@ -253,7 +253,7 @@ fn a_client_time_is_reduced_by_the_round_trip() {
         },
     );
 
-    let text = calibrated("k6", &text);
+    let text = calibrate("k6", &text);
     assert!(text.contains("p50 24ms"), "{text}");
     assert!(text.contains(r#"service.read = "20ms""#), "{text}");
     assert!(text.contains("100 of 200 requests failed"), "{text}");

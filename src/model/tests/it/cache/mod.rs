@@ -5,25 +5,25 @@ mod properties;
 mod traces;
 
 use edgelag_base::{Bytes, KeyId, NamespaceIx};
-use edgelag_model::cache::{BoundedCache, Capacity, EvictionSpec, Limit, Object};
+use edgelag_model::cache::{BoundedCache, Capacity, CapacityLimit, EvictionSpec, Object};
 
 use self::traces::Request;
 
 /// Parses the name of a policy, as a scenario does.
-fn eviction(text: &str) -> EvictionSpec {
+fn parse_eviction(text: &str) -> EvictionSpec {
     #[derive(serde::Deserialize)]
-    struct Holder {
+    struct Wrapper {
         eviction: EvictionSpec,
     }
-    let holder: Holder = toml::from_str(&format!("eviction = '{text}'")).expect("it is a policy");
-    holder.eviction
+    let wrapper: Wrapper = toml::from_str(&format!("eviction = '{text}'")).expect("it is a policy");
+    wrapper.eviction
 }
 
 /// An empty cache with a limit in bytes.
-fn room(policy: &str, limit: u64) -> BoundedCache {
+fn new_cache(policy: &str, limit: u64) -> BoundedCache {
     let capacity = Capacity {
-        limit: Limit::Bytes(limit),
-        eviction: eviction(policy),
+        limit: CapacityLimit::Bytes(limit),
+        eviction: parse_eviction(policy),
     };
     BoundedCache::new(capacity)
 }
@@ -33,13 +33,13 @@ fn object(key: u32) -> Object {
 }
 
 /// Requests an object and stores it after a miss. Returns whether it was a hit.
-fn ask(room: &mut BoundedCache, request: Request) -> bool {
+fn access(cache: &mut BoundedCache, request: Request) -> bool {
     let object = object(request.key);
-    let hit = room.contains(object);
+    let hit = cache.contains(object);
     if hit {
-        room.record_use(object);
+        cache.record_use(object);
     } else {
-        room.store(object, Bytes::new(request.size), 1, &mut Vec::new());
+        cache.store(object, Bytes::new(request.size), 1, &mut Vec::new());
     }
     hit
 }

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::executions::{Agreement, assert_executions_agree};
 use edgelag_test_support::generator::part::one_of;
-use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
 use super::run;
 
 /// Adds to every second scenario the settings that only refine others. `None` if it stays as it is.
-fn with_refinements(sample: &Sample) -> Option<Sample> {
+fn with_refinements(sample: &GeneratedScenario) -> Option<GeneratedScenario> {
     let mut fields = Vec::new();
     if sample.has("namespace.kv.token") && !sample.has("namespace.kv.token.covers") {
         fields.push("namespace.kv.token.covers = 'log'".to_owned());
@@ -28,13 +28,13 @@ fn with_refinements(sample: &Sample) -> Option<Sample> {
     if fields.is_empty() || sample.pick(&[true, false]) {
         return None;
     }
-    Some(sample.with(&fields.join(", "))).filter(Sample::is_valid)
+    Some(sample.with(&fields.join(", "))).filter(GeneratedScenario::is_valid)
 }
 
 /// Calls `on_compared` with each scenario that was compared.
-fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&Sample)) {
-    let mut saving = 0;
-    let mut divided_by_key = 0;
+fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
+    let mut with_fewer_events = 0;
+    let mut partitioned_by_key = 0;
     let cases = Scenarios::all_settings().check(cases, |sample| {
         let refined = with_refinements(sample);
         let sample = refined.as_ref().unwrap_or(sample);
@@ -43,30 +43,30 @@ fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&Sample)) {
         if agreement == Agreement::TooLongToCompare {
             return;
         }
-        saving += usize::from(agreement == Agreement::DirectSavesEvents);
-        divided_by_key += usize::from(case.needs_time_order() && case.key_groups(3) > 1);
+        with_fewer_events += usize::from(agreement == Agreement::PartitionedSavesEvents);
+        partitioned_by_key += usize::from(case.needs_time_order() && case.key_groups(3) > 1);
 
         // No scenario may break tables, charts and the page. They take much longer than trials.
         if sample.number("seed").is_multiple_of(50) {
-            run(sample.scenario(), Execution::Direct, 1);
+            run(sample.scenario(), Execution::Partitioned, 1);
         }
         on_compared(sample);
     });
 
     assert!(
-        saving > cases / 8 && divided_by_key > cases / 20,
-        "of {cases}, {saving} save events and {divided_by_key} divide keys"
+        with_fewer_events > cases / 8 && partitioned_by_key > cases / 20,
+        "of {cases}, {with_fewer_events} save events and {partitioned_by_key} divide keys"
     );
 }
 
 /// As [`assert_agreement`], with flows. They join all keys and need the order of time, so they
 /// would hide most shortcuts from the other scenarios.
-fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample)) {
+fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
     let scenarios = Scenarios::all_settings()
         .always(Feature::Flows)
         .allow(&[Feature::SecondNamespace, Feature::ChangeStreams]);
 
-    let mut compared = 0;
+    let mut comparisons = 0;
     let cases = scenarios.check(cases, |sample| {
         if sample.case().flows.is_empty() {
             return;
@@ -76,23 +76,23 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Sample))
         if agreement == Agreement::TooLongToCompare {
             return;
         }
-        compared += 1;
+        comparisons += 1;
 
         if sample.number("seed").is_multiple_of(50) {
-            run(sample.scenario(), Execution::Direct, 1);
+            run(sample.scenario(), Execution::Partitioned, 1);
         }
         on_compared(sample);
     });
 
     assert!(
-        compared > cases / 3,
-        "of {cases}, only {compared} have flows"
+        comparisons > cases / 3,
+        "of {cases}, only {comparisons} have flows"
     );
 }
 
 /// As [`assert_agreement`], for weighted samples, which need longer times and more traffic. Hot
 /// reads depend on the state of caches, so any difference in that state would show.
-fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample)) {
+fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
     let scenarios = Scenarios::read_heavy()
         // Short trials with little traffic are rarely worth sampling.
         .rates(800..=2_000)
@@ -102,41 +102,41 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample
         .sometimes(Feature::Bandwidth, 5)
         .sometimes(Feature::ReadQuotas, 10);
 
-    let mut compared = 0;
+    let mut comparisons = 0;
     let cases = scenarios.check(cases, |full| {
         let Some(sampled) = full.sampled() else {
             return;
         };
         // A load that a sample cannot follow must be rejected by all alike.
-        let bytes_of = |execution, threads| {
+        let trial_bytes = |execution, threads| {
             let trial = run_trial(sampled.case(), 0, execution, threads, &|_| true);
-            trial.map(|trial| Observations { events: 0, ..trial }.to_bytes())
+            trial.map(|trial| TrialResult { events: 0, ..trial }.to_bytes())
         };
 
-        let general = bytes_of(Execution::General, 1);
+        let sequential = trial_bytes(Execution::Sequential, 1);
         for threads in [1, 3] {
             assert!(
-                bytes_of(Execution::Direct, threads) == general,
+                trial_bytes(Execution::Partitioned, threads) == sequential,
                 "the executions differ, with {threads} threads"
             );
         }
 
-        if general.is_ok() {
-            compared += 1;
+        if sequential.is_ok() {
+            comparisons += 1;
             on_compared(&sampled);
         }
     });
 
     assert!(
-        5 * compared >= cases,
-        "only {compared} of {cases} were sampled"
+        5 * comparisons >= cases,
+        "only {comparisons} of {cases} were sampled"
     );
 }
 
 /// As [`assert_agreement`], for the stores that the generator does not write: a preset, policies
 /// without settings, and a primary with service times of its own. Replicas that merge writes are
 /// here, too, because so many other settings rule them out that few random scenarios have them.
-fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&Sample)) {
+fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&GeneratedScenario)) {
     let stores = [
         "system = 'primary-backup'",
         "replication = 'single', replicas = ['FRA']",
@@ -153,10 +153,10 @@ fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&Sample)) {
     Scenarios::any_policy().check(20, |sample| {
         let workload = sample.without("namespace.kv.replication");
         for store in stores {
-            let varied = workload.with(&format!("namespace.kv = {{ {store} }}"));
-            if varied.is_valid() {
-                assert_executions_agree(varied.case());
-                on_compared(&varied);
+            let variant = workload.with(&format!("namespace.kv = {{ {store} }}"));
+            if variant.is_valid() {
+                assert_executions_agree(variant.case());
+                on_compared(&variant);
             }
         }
     });
@@ -209,16 +209,22 @@ impl Coverage {
         Coverage { schema, missing }
     }
 
-    fn add(&mut self, sample: &Sample) {
+    fn add(&mut self, sample: &GeneratedScenario) {
         if self.missing.is_empty() {
             return;
         }
         let document: Value = toml::from_str(&sample.text()).expect("it was loaded");
-        let mut found = |setting| {
+        let mut mark_covered = |setting| {
             self.missing.remove(&setting);
             true
         };
-        visit(&self.schema, "", Some(&document), &mut found, &self.schema);
+        visit(
+            &self.schema,
+            "",
+            Some(&document),
+            &mut mark_covered,
+            &self.schema,
+        );
     }
 
     #[track_caller]
@@ -233,7 +239,7 @@ impl Coverage {
 
 /// A new cache option fails here until the generator has it. This test runs no trials.
 #[test]
-fn the_generator_has_all_cache_options() {
+fn generator_covers_all_cache_options() {
     let mut coverage = Coverage::new();
     let definitions = ["TierSpec", "TtlFrom", "PurgeSpec", "PurgeBy"];
     coverage
@@ -279,15 +285,15 @@ fn visit(
     schema: &Value,
     name: &str,
     value: Option<&Value>,
-    found: &mut dyn FnMut(String) -> bool,
-    all: &Value,
+    on_setting: &mut dyn FnMut(String) -> bool,
+    root: &Value,
 ) {
     if let Some(name) = schema["$ref"]
         .as_str()
         .and_then(|path| path.rsplit('/').next())
     {
         if !NOT_COMPARED.contains(&name) {
-            visit(&all["definitions"][name], name, value, found, all);
+            visit(&root["definitions"][name], name, value, on_setting, root);
         }
         return;
     }
@@ -297,25 +303,26 @@ fn visit(
         .filter_map(|key| schema[key].as_array())
         .flatten()
     {
-        visit(branch, name, value, found, all);
+        visit(branch, name, value, on_setting, root);
     }
 
-    for word in schema["enum"]
+    for variant in schema["enum"]
         .as_array()
         .into_iter()
         .flatten()
         .chain(schema.get("const"))
     {
-        if value.is_none_or(|value| value == word) && word != "off" {
-            found(format!("{name}={word}"));
+        if value.is_none_or(|value| value == variant) && variant != "off" {
+            on_setting(format!("{name}={variant}"));
         }
     }
 
     for (key, inner) in schema["properties"].as_object().into_iter().flatten() {
-        let has_it = value.map(|value| value.get(key));
+        let child = value.map(|value| value.get(key));
         let name = format!("{name}.{key}");
-        if has_it != Some(None) && !NOT_COMPARED.contains(&name.as_str()) && found(name.clone()) {
-            visit(inner, &name, has_it.flatten(), found, all);
+        if child != Some(None) && !NOT_COMPARED.contains(&name.as_str()) && on_setting(name.clone())
+        {
+            visit(inner, &name, child.flatten(), on_setting, root);
         }
     }
 
@@ -324,15 +331,15 @@ fn visit(
         .filter_map(|key| schema.get(key))
     {
         match value {
-            None => visit(inner, name, None, found, all),
+            None => visit(inner, name, None, on_setting, root),
             Some(Value::Array(items)) => {
                 for item in items {
-                    visit(inner, name, Some(item), found, all);
+                    visit(inner, name, Some(item), on_setting, root);
                 }
             }
-            Some(Value::Object(named)) => {
-                for item in named.values() {
-                    visit(inner, name, Some(item), found, all);
+            Some(Value::Object(entries)) => {
+                for item in entries.values() {
+                    visit(inner, name, Some(item), on_setting, root);
                 }
             }
             Some(_) => {}

@@ -1,7 +1,9 @@
 //! Linearizability of policies, verified with exported histories, and guarantees of tokens.
 
-use edgelag_test_support::generator::part::{Part, fields, one_of, set};
-use edgelag_test_support::generator::policy::{self, ALL_MODES, Mode, Policy, ReadFrom, Reads};
+use edgelag_test_support::generator::part::{SettingsStrategy, fields, one_of, set};
+use edgelag_test_support::generator::policy::{
+    self, ALL_MODES, Mode, PolicyStrategy, ReadSource, Reads,
+};
 use edgelag_test_support::generator::{Context, Feature, Scenarios};
 use edgelag_test_support::history_checker::is_linearizable;
 
@@ -14,7 +16,7 @@ const MIXES: &[&str] = &[
     "read = 0.3, write = 0.7",
 ];
 
-fn linearizable_policy(context: &Context) -> Part {
+fn linearizable_policy(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
         // A single replica is linearizable under any policy.
         return one_of([
@@ -26,12 +28,12 @@ fn linearizable_policy(context: &Context) -> Part {
     }
 
     let reads = [Reads::Lease, Reads::ReadIndex, Reads::Log, Reads::Follower];
-    let log = policy::consensus_with(context, &reads);
+    let consensus = policy::consensus_with(context, &reads);
     one_of([
-        policy::primary_backup_with(context, ALL_MODES, ReadFrom::Primary),
+        policy::primary_backup_with(context, ALL_MODES, ReadSource::Primary),
         policy::atomic_quorum(context),
-        log.clone(),
-        log,
+        consensus.clone(),
+        consensus,
     ])
 }
 
@@ -50,29 +52,29 @@ fn linearizable_policies_are_linearizable() {
         .always(Feature::Sessions);
 
     let mut operations = 0;
-    let mut unknown = 0;
+    let mut indeterminate_writes = 0;
     scenarios.check(400, |sample| {
         let [returns, _] = histories(sample.case());
         assert!(is_linearizable(&returns), "the history is not linearizable");
         operations += returns.len();
-        unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
+        indeterminate_writes += returns.iter().filter(|op| op.end == u64::MAX).count();
     });
     assert!(
-        operations > 50_000 && unknown > 100,
-        "{operations} operations, {unknown} writes with an unknown result"
+        operations > 50_000 && indeterminate_writes > 100,
+        "{operations} operations, {indeterminate_writes} writes with an unknown result"
     );
 }
 
 /// The smallest majorities, with this kind of read repair.
-fn majorities(context: &Context, read_repair: &str) -> Part {
+fn majority_quorum(context: &Context, read_repair: &str) -> SettingsStrategy {
     let majority = context.replicas.len() / 2 + 1;
     let sizes = fields(&format!("r = {majority}, w = {majority}"));
-    policy::quorum_of(context, sizes)
+    policy::quorum_with(context, sizes)
         .overridden_by(set("replication.quorum.read_repair", read_repair))
 }
 
 /// The number of these scenarios, out of 40, whose history is not linearizable.
-fn count_violations(scenarios: &Scenarios, policy: Policy) -> usize {
+fn count_violations(scenarios: &Scenarios, policy: PolicyStrategy) -> usize {
     let mut violations = 0;
     scenarios.clone().policies(&[policy]).check(40, |sample| {
         let [returns, _] = histories(sample.case());
@@ -98,21 +100,27 @@ fn majorities_are_linearizable_only_with_blocking_read_repair() {
             one_of(["random"]),
         );
 
-    let without = count_violations(&scenarios, |context| majorities(context, "none"));
-    let late = count_violations(&scenarios, |context| majorities(context, "asynchronous"));
-    let blocking = count_violations(&scenarios, |context| majorities(context, "blocking"));
+    let no_repair = count_violations(&scenarios, |context| majority_quorum(context, "none"));
+    let async_repair = count_violations(&scenarios, |context| {
+        majority_quorum(context, "asynchronous")
+    });
+    let blocking_repair =
+        count_violations(&scenarios, |context| majority_quorum(context, "blocking"));
 
-    assert!(without >= 5 && late >= 5, "{without} and {late} of 40");
-    assert_eq!(blocking, 0);
+    assert!(
+        no_repair >= 5 && async_repair >= 5,
+        "{no_repair} and {async_repair} of 40"
+    );
+    assert_eq!(blocking_repair, 0);
 }
 
 /// Under each of these policies some read returns an older version than an earlier read.
 #[test]
 #[ignore = "slow"]
-fn other_policies_are_not() {
-    let policies: [(&str, Policy); 5] = [
+fn weak_policies_are_not_linearizable() {
+    let policies: [(&str, PolicyStrategy); 5] = [
         ("asynchronous backups", |context| {
-            policy::primary_backup_with(context, &[Mode::Asynchronous], ReadFrom::Nearest)
+            policy::primary_backup_with(context, &[Mode::Asynchronous], ReadSource::Nearest)
         }),
         ("a log read locally", |context| {
             policy::consensus_with(context, &[Reads::Local])
@@ -148,7 +156,7 @@ fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
         |context| policy::consensus_with(context, &[Reads::Local]),
         |context| {
             let modes = [Mode::Asynchronous, Mode::SemiSynchronous];
-            policy::primary_backup_with(context, &modes, ReadFrom::Nearest)
+            policy::primary_backup_with(context, &modes, ReadSource::Nearest)
         },
     ]);
 

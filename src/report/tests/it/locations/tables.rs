@@ -43,8 +43,8 @@ impl Tables {
 
     /// The tables of a scenario that reads a file.
     #[track_caller]
-    pub(crate) fn with_file(text: &str, file: &str) -> Tables {
-        Tables::with_changes(text, file, |_, _| {})
+    pub(crate) fn with_file(text: &str, contents: &str) -> Tables {
+        Tables::with_changes(text, contents, |_, _| {})
     }
 
     /// Returns tables whose curves cover all phases.
@@ -57,14 +57,14 @@ impl Tables {
     #[track_caller]
     fn with_changes(
         text: &str,
-        file: &str,
-        change: fn(&mut experiment::Results, &[experiment::CaseTrials]),
+        contents: &str,
+        change: fn(&mut experiment::ExperimentResults, &[experiment::CaseTrials]),
     ) -> Tables {
-        let scenario = load_with_file(text, file);
-        let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
+        let scenario = load_with_file(text, contents);
+        let trials = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true)
             .expect("one thread can be started");
-        let mut results = experiment::Results::new(&outcomes);
-        change(&mut results, &outcomes);
+        let mut results = experiment::ExperimentResults::new(&trials);
+        change(&mut results, &trials);
 
         let report = Bundle {
             name: "case",
@@ -101,16 +101,16 @@ impl Tables {
         &self,
         name: &str,
         key: &str,
-        of: impl Fn(&Row) -> f64,
+        value: impl Fn(&Row) -> f64,
     ) -> BTreeMap<String, Sums> {
         let mut by_key: BTreeMap<String, Sums> = BTreeMap::new();
-        let is_of_whole_run = |row: &Row| row.0.get("phase").is_none_or(|it| it == "*");
-        for row in self.all(name).into_iter().filter(is_of_whole_run) {
+        let covers_whole_run = |row: &Row| row.0.get("phase").is_none_or(|phase| phase == "*");
+        for row in self.all(name).into_iter().filter(covers_whole_run) {
             let sums = by_key.entry(row.text(key).to_owned()).or_default();
             if row.text("location") == "*" {
-                sums.total += of(&row);
+                sums.total += value(&row);
             } else {
-                sums.locations += of(&row);
+                sums.locations += value(&row);
             }
         }
         by_key

@@ -37,7 +37,7 @@ fn errors(site: &str, other: &str) -> String {
 }
 
 #[test]
-fn invalid_capacities_are_refused_with_a_valid_alternative() {
+fn invalid_capacity_errors_suggest_fix() {
     let at = |cache: &str| format!("at = \"SIN\"\ncapacity = {cache}");
 
     let mut messages = Transcript::default();

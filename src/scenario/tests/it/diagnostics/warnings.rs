@@ -15,8 +15,8 @@ fn warnings(text: &ScenarioText) -> String {
         .collect()
 }
 
-fn warns(text: &ScenarioText, words: &str) -> bool {
-    warnings(text).contains(words)
+fn warns(text: &ScenarioText, needle: &str) -> bool {
+    warnings(text).contains(needle)
 }
 
 fn slow_store_behind_ttl(ttl: &str) -> ScenarioText {
@@ -35,7 +35,7 @@ fn slow_store_behind_ttl(ttl: &str) -> ScenarioText {
 /// Each of 100 keys is read twice a second through a TTL of 1 s, so one in three reads misses:
 /// 200/3 reads of 30 ms in a second are a load of 2.0.
 #[test]
-fn misses_of_caches_can_overload_servers() {
+fn warns_when_cache_misses_overload_servers() {
     assert_text(
         warnings(&slow_store_behind_ttl("1s")),
         str![[r#"
@@ -60,13 +60,13 @@ fn two_sites(first: &str, second: &str) -> ScenarioText {
 
 /// Property: two tables that set different parts of a location equal one table that sets both.
 #[test]
-fn tables_of_one_site_add_up() {
+fn site_tables_for_same_location_merge() {
     let parts = [
         "service.hit = '1ms'",
         "bandwidth = '1Gbit/s'",
         "capacity.entries = 10",
     ];
-    let sites_of = |text: &ScenarioText| {
+    let describe_sites = |text: &ScenarioText| {
         let case = load(&text.text()).cases.remove(0);
         format!("{:?}", (case.stations, case.bandwidths, case.capacities))
     };
@@ -75,7 +75,7 @@ fn tables_of_one_site_add_up() {
         for second in parts.into_iter().filter(|&part| part != first) {
             let apart = two_sites(first, &format!("at = 'edges', {second}"));
             let together = two_sites(first, &format!("at = 'edge', {first}, {second}"));
-            assert_eq!(sites_of(&apart), sites_of(&together));
+            assert_eq!(describe_sites(&apart), describe_sites(&together));
         }
     }
 }
@@ -95,7 +95,7 @@ fn random_fault(rate: &str) -> ScenarioText {
 
 /// A trial of 10 minutes has 0.07 faults at a rate of ten a day, and four trials have 0.3.
 #[test]
-fn faults_that_hardly_occur_are_reported() {
+fn warns_on_rare_faults() {
     assert_text(
         warnings(&random_fault("10/d")),
         str![[r#"
@@ -121,7 +121,7 @@ fn clients_with_timeout(timeout: &str) -> ScenarioText {
 
 /// A cache serves the expired entry when its fetch has timed out.
 #[test]
-fn clients_that_give_up_before_caches_do_are_reported() {
+fn warns_when_clients_time_out_before_caches() {
     assert_text(
         warnings(&clients_with_timeout("500ms")),
         str![[r#"
@@ -147,7 +147,7 @@ fn daily_traffic(duration: &str) -> ScenarioText {
 }
 
 #[test]
-fn monthly_costs_of_partial_days_are_reported() {
+fn warns_on_monthly_cost_from_partial_day() {
     assert_text(
         warnings(&daily_traffic("1h")),
         str![[r#"
@@ -172,7 +172,7 @@ fn limited_link(bandwidth: &str) -> ScenarioText {
 
 /// 100 values of 1 kB a second are 0.8 Mbit/s.
 #[test]
-fn an_overloaded_link_is_reported() {
+fn warns_on_overloaded_link() {
     assert_text(
         warnings(&limited_link("400kbit/s")),
         str![[r#"
@@ -199,7 +199,7 @@ fn slow_fetches(caches: &str) -> ScenarioText {
 
 /// The reads need twice as much time as there is. Without coalescing they do not wait.
 #[test]
-fn reads_that_wait_for_unshared_fetches_are_reported() {
+fn warns_when_coalescing_serializes_reads() {
     let text = |rules: &str| slow_fetches(&format!("cache.edge = {{ {rules} }}"));
 
     assert!(warns(
@@ -222,32 +222,35 @@ reads of the same key of `store` wait for one another in edge: the edge cache do
 
 /// No key exists, and "not found" is not stored.
 #[test]
-fn reads_that_wait_for_unshared_fetches_of_absent_keys_are_reported() {
-    let absent = |rules: &str| {
+fn warns_when_coalescing_serializes_missing_key_reads() {
+    let missing_key = |rules: &str| {
         slow_fetches(&format!("cache.edge = {{ ttl = '1s', {rules} }}"))
             .keys("count = 1, existing = 0")
     };
 
     assert_text(
-        warnings(&absent("negative = false")),
+        warnings(&missing_key("negative = false")),
         str![[r#"
 reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads per second take 100 ms each; set namespace.store.cache.edge.coalesce = false
 
 "#]],
     );
     assert_text(
-        warnings(&absent("negative_ttl = '0s'")),
+        warnings(&missing_key("negative_ttl = '0s'")),
         str![[r#"
 reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads per second take 100 ms each; set namespace.store.cache.edge.coalesce = false
 
 "#]],
     );
-    assert!(!warns(&absent("negative = true"), "wait for one another"));
+    assert!(!warns(
+        &missing_key("negative = true"),
+        "wait for one another"
+    ));
 }
 
 /// Without entries of its own, the edge cache passes all reads on.
 #[test]
-fn reads_that_wait_for_unshared_fetches_of_an_upper_cache_are_reported() {
+fn warns_when_upper_tier_serializes_reads() {
     let upper = |edge_ttl: &str| {
         slow_fetches(&format!(
             "cache.edge = {{ ttl = '{edge_ttl}', coalesce = false }}"
@@ -280,7 +283,7 @@ fn service_time(time: &str) -> ScenarioText {
 /// through both is 17 ms. With a p90 of 500 ms, it is 12 · exp(σ² / 2) = 830 ms for σ = ln(500
 /// / 12) / 1.2816, and nothing limits the tail.
 #[test]
-fn few_percentiles_say_little_about_the_mean() {
+fn warns_when_percentiles_underdetermine_distribution() {
     assert_text(
         warnings(&service_time("p50 = '12ms', p99 = '80ms'")),
         str![[r#"

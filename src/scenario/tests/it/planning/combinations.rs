@@ -4,7 +4,7 @@ use edgelag_model::case::Case;
 use edgelag_test_support::lab::{load, load_with};
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::errors_of;
+use super::load_errors;
 
 const TWO_OF_FOUR: &str = "{ choose = 2, from = ['SIN', 'FRA', 'GRU', 'NRT'] }";
 
@@ -22,7 +22,7 @@ fn replicas(case: &Case) -> String {
 
 /// AWS has 20 built-in regions, and Japan has four cities.
 #[test]
-fn providers_and_territories_stand_for_their_locations() {
+fn providers_and_territories_expand_to_locations() {
     let cases =
         |replicas: &str| load(&format!("{DYNAMODB}namespace.kv.replicas = {replicas}")).cases;
 
@@ -33,7 +33,7 @@ fn providers_and_territories_stand_for_their_locations() {
 }
 
 #[test]
-fn each_combination_is_a_case_in_the_order_of_the_list() {
+fn combinations_expand_in_list_order() {
     let expected = [
         "SIN FRA", "SIN GRU", "SIN NRT", "FRA GRU", "FRA NRT", "GRU NRT",
     ];
@@ -47,8 +47,8 @@ fn each_combination_is_a_case_in_the_order_of_the_list() {
         )),
         load_with(DYNAMODB, &[format!("namespace.kv.replicas={TWO_OF_FOUR}")]),
     ] {
-        let found: Vec<String> = scenario.cases.iter().map(replicas).collect();
-        assert_eq!(found, expected);
+        let actual: Vec<String> = scenario.cases.iter().map(replicas).collect();
+        assert_eq!(actual, expected);
         assert_eq!(scenario.cases[1].label, "replicas=[SIN,GRU]");
 
         // Results folders and `why` load the merged text again.
@@ -60,7 +60,7 @@ fn each_combination_is_a_case_in_the_order_of_the_list() {
 }
 
 #[test]
-fn combinations_multiply_with_a_sweep_unless_it_replaces_them() {
+fn sweep_multiplies_or_replaces_combinations() {
     let text = format!("{DYNAMODB}namespace.kv.replicas = {TWO_OF_FOUR}\n[sweep]\n");
     assert_eq!(load(&format!("{text}seed = [1, 2]")).cases.len(), 12);
 
@@ -69,20 +69,20 @@ fn combinations_multiply_with_a_sweep_unless_it_replaces_them() {
 }
 
 #[test]
-fn a_primary_can_be_in_every_combination() {
+fn plus_adds_primary_to_every_combination() {
     let scenario = load(&format!(
         "{POSTGRES}namespace.kv.replicas = {{ choose = 1, from = ['FRA', 'SIN'], plus = ['IAD'] }}"
     ));
-    let found: Vec<String> = scenario.cases.iter().map(replicas).collect();
-    assert_eq!(found, ["IAD FRA", "IAD SIN"]);
+    let actual: Vec<String> = scenario.cases.iter().map(replicas).collect();
+    assert_eq!(actual, ["IAD FRA", "IAD SIN"]);
 }
 
 /// 30 of 60 have 1.2e17 combinations, and 50 of 100 have 1e29, so building them would never end.
 #[test]
-fn too_many_combinations_are_refused_before_they_are_built() {
+fn rejects_too_many_combinations_up_front() {
     for (choose, count) in [(30, "118264581564861424"), (50, "more than 9e18")] {
         let names: Vec<String> = (0..2 * choose).map(|n| format!("site{n}")).collect();
-        let errors = errors_of(&format!(
+        let errors = load_errors(&format!(
             "{DYNAMODB}namespace.kv.replicas = {{ choose = {choose}, from = {names:?} }}"
         ));
         let expected = format!("produces {count} cases; the limit is 1000");
@@ -91,7 +91,7 @@ fn too_many_combinations_are_refused_before_they_are_built() {
 }
 
 #[test]
-fn mistakes_are_reported() {
+fn invalid_combinations_are_reported() {
     let mut messages = Transcript::default();
     for value in [
         "{ choose = 2, from = ['IAD', 'FRA', 'SIN'] }",
@@ -102,7 +102,7 @@ fn mistakes_are_reported() {
         "{ choose = 1, from = 'Paris' }",
     ] {
         let text = format!("{POSTGRES}namespace.kv.replicas = {value}");
-        messages.add(value.replace('\n', " "), errors_of(&text));
+        messages.add(value.replace('\n', " "), load_errors(&text));
     }
 
     messages.assert_eq(stored("planning/mistakes_in_combinations"));

@@ -17,7 +17,7 @@ use super::FOUR_CITIES;
 /// milliseconds more.
 #[test]
 #[ignore = "slow"]
-fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {
+fn one_in_six_local_read_backs_is_stale() {
     let text = indoc! {"
         extends = 'cards/postgres-async.toml'
         duration = '70s'
@@ -30,22 +30,22 @@ fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {
         arrivals.poisson = '15/s'
         steps = [{ write = 'kv' }, { read = 'kv', after = '20ms' }]
     "};
-    let missed = run(text).missed_own_writes().value;
-    assert!((0.125..0.185).contains(&missed), "{missed}");
+    let miss_rate = run(text).missed_own_writes().value;
+    assert!((0.125..0.185).contains(&miss_rate), "{miss_rate}");
 
     let with_token = run(&format!("{text}[namespace.kv]\ntoken.when_behind = 'wait'"));
     assert_eq!(with_token.missed_own_writes().value, 0.0);
 }
 
 /// Users who write, and then read the key with these settings.
-fn with_read_back(later: &str) -> String {
-    let steps = format!("steps = [{{ write = 'kv' }}, {{ read = 'kv', {later} }}]");
+fn with_read_back(read_options: &str) -> String {
+    let steps = format!("steps = [{{ write = 'kv' }}, {{ read = 'kv', {read_options} }}]");
     FOUR_CITIES.replace(r#"namespace = "kv""#, &steps) + "arrivals.poisson = '5/s'\n"
 }
 
 /// Messages take no time, so each write is followed at once by its read-back.
 #[test]
-fn a_read_back_enters_where_its_user_is() {
+fn read_back_location_respects_stickiness() {
     for sticky in [true, false] {
         let sessions =
             format!("sessions = {{ users = 12, route_change = 0.5, sticky = {sticky} }}");
@@ -53,32 +53,33 @@ fn a_read_back_enters_where_its_user_is() {
         let scenario = load(&text.replace("20ms", "0s"));
         let history = first_history(&scenario.cases[0]);
 
-        let mut away = 0;
+        let mut rerouted_writes = 0;
         for [write, read] in history.records.as_chunks().0 {
-            assert!(write.writes() && !read.writes() && read.client == write.client);
+            assert!(write.is_write() && !read.is_write() && read.client == write.client);
             let home = write.client.home;
             assert_eq!(read.location, if sticky { write.location } else { home });
-            away += usize::from(write.location != home);
+            rerouted_writes += usize::from(write.location != home);
         }
-        assert!(away > 100, "{away}");
+        assert!(rerouted_writes > 100, "{rerouted_writes}");
     }
 }
 
 /// A purge arrives long before the read-back, also at a cache that only read-backs fill.
 #[test]
-fn caches_of_read_backs_are_purged() {
+fn purge_reaches_read_back_caches() {
     let cache = "cache.edge = { ttl = '1h', purge = { by = 'key', delay = '10ms' } }\nkeys.count";
 
-    for later in ["after = '1s'", "after = '1s', at = 'GRU'"] {
-        let missed = run(&with_read_back(later).replace("keys.count", cache)).missed_own_writes();
-        assert!(missed.n > 200);
-        assert_eq!(missed.value, 0.0);
+    for read_options in ["after = '1s'", "after = '1s', at = 'GRU'"] {
+        let miss_rate =
+            run(&with_read_back(read_options).replace("keys.count", cache)).missed_own_writes();
+        assert!(miss_rate.n > 200);
+        assert_eq!(miss_rate.value, 0.0);
     }
 }
 
 /// Nothing is written, so no operation can violate anything.
 #[test]
-fn a_guarantee_that_nothing_tests_has_no_row() {
+fn unexercised_guarantee_has_no_row() {
     let text = format!("{FOUR_CITIES}reads = '100/s'\nsessions.users = 12");
     let metrics: Vec<&str> = rows(&text).iter().map(|row| row.metric().name()).collect();
     assert!(metrics.contains(&"stale_rate"));
@@ -89,25 +90,25 @@ fn a_guarantee_that_nothing_tests_has_no_row() {
 fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
     let precedes = earlier.client == later.client
         && earlier.status() == Status::Done
-        && earlier.ended() <= later.begun
+        && earlier.ended_at() <= later.started_at
         && earlier.version().number() > 0;
-    let wrote_key = earlier.key == later.key && earlier.writes();
-    let read_key = earlier.key == later.key && !earlier.writes();
+    let wrote_key = earlier.key == later.key && earlier.is_write();
+    let read_key = earlier.key == later.key && !earlier.is_write();
 
     precedes
         && match guarantee {
-            Guarantee::ReadYourWrites => !later.writes() && wrote_key,
-            Guarantee::MonotonicReads => !later.writes() && read_key,
-            Guarantee::MonotonicWrites if later.writes() => wrote_key,
-            Guarantee::WritesFollowReads if later.writes() => read_key,
-            Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => !earlier.writes(),
+            Guarantee::ReadYourWrites => !later.is_write() && wrote_key,
+            Guarantee::MonotonicReads => !later.is_write() && read_key,
+            Guarantee::MonotonicWrites if later.is_write() => wrote_key,
+            Guarantee::WritesFollowReads if later.is_write() => read_key,
+            Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => !earlier.is_write(),
         }
 }
 
 /// Each operation is compared with all earlier ones. No violation is outside the tests.
 #[test]
 #[ignore = "slow"]
-fn only_operations_that_could_violate_a_guarantee_count() {
+fn counts_only_operations_that_exercise_guarantee() {
     let scenarios = Scenarios::simple()
         .rates(1..=6)
         .always(Feature::Sessions)
@@ -119,23 +120,24 @@ fn only_operations_that_could_violate_a_guarantee_count() {
         if !sample.has("client.users.sessions") {
             return;
         }
-        let (counts, history) = record_trial(sample.case(), 0).unwrap();
+        let (result, history) = record_trial(sample.case(), 0).unwrap();
         let violations = history.violations();
 
         for guarantee in Guarantee::ALL {
             let mut expected = 0;
             for (index, record) in history.records.iter().enumerate() {
                 let mut earlier = history.records[..index].iter();
-                let is_test = earlier.any(|earlier| enables(earlier, record, guarantee));
-                assert!(is_test || !violations[index].contains(guarantee));
+                let exercises_guarantee =
+                    earlier.any(|earlier| enables(earlier, record, guarantee));
+                assert!(exercises_guarantee || !violations[index].contains(guarantee));
 
                 if record.measured && record.status() == Status::Done {
-                    expected += u64::from(is_test);
-                    untested += u64::from(!is_test);
+                    expected += u64::from(exercises_guarantee);
+                    untested += u64::from(!exercises_guarantee);
                 }
             }
 
-            let sessions = counts.namespaces[0].all.sessions;
+            let sessions = result.namespaces[0].all.sessions;
             let position = guarantee as usize;
             let checked = sessions.reads.checked[position] + sessions.writes.checked[position];
             assert_eq!(checked, expected, "{guarantee:?}");

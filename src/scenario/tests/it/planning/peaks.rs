@@ -8,7 +8,7 @@ use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_test_support::lab::{first_history, load};
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::{FOUR_CITIES, assert_close, errors_of};
+use super::{FOUR_CITIES, assert_close, load_errors};
 
 /// Rises from 10 s to 20 s, stays at five times the traffic, and falls from 40 s to 50 s.
 const SALE: &str = indoc! {"
@@ -45,19 +45,19 @@ fn assert_counts(traffic: &str, expected: [f64; 12]) {
     let mut operations = [0; 12];
     let mut writes = [0; 12];
     for record in &history.records {
-        let slice = (record.begun.as_secs_f64() / 5.0) as usize;
-        operations[slice] += 1;
-        writes[slice] += usize::from(record.writes());
+        let bucket = (record.started_at.as_secs_f64() / 5.0) as usize;
+        operations[bucket] += 1;
+        writes[bucket] += usize::from(record.is_write());
     }
 
-    for (slice, expected) in expected.into_iter().enumerate() {
-        assert_poisson(operations[slice], expected);
-        assert_poisson(writes[slice], expected / 4.0);
+    for (bucket, expected) in expected.into_iter().enumerate() {
+        assert_poisson(operations[bucket], expected);
+        assert_poisson(writes[bucket], expected / 4.0);
     }
 }
 
 #[test]
-fn a_peak_multiplies_steady_traffic() {
+fn peak_multiplies_steady_traffic() {
     let expected = FACTORS.map(|factor| 2_000.0 * factor);
     assert_counts("reads = '300/s'\nwrites = '100/s'", expected);
     assert_counts(
@@ -68,7 +68,7 @@ fn a_peak_multiplies_steady_traffic() {
 
 /// Bursts fill every second slice. The peak starts in the middle of the second burst.
 #[test]
-fn a_peak_multiplies_bursts() {
+fn peak_multiplies_bursts() {
     let bursts = "arrivals.bursts = { at = ['0s', '10s', '20s', '30s', '40s', '50s'], \
                   for = '5s', rate = '400/s' }\n\
                   mix = { read = 3, write = 1 }";
@@ -82,7 +82,7 @@ fn a_peak_multiplies_bursts() {
 /// At midnight UTC, only Singapore (7 h of local solar time) and Tokyo (9 h) are awake. They have
 /// twice their mean rate.
 #[test]
-fn a_peak_follows_the_time_of_day() {
+fn peak_multiplies_diurnal_traffic() {
     let mut weights = [0; 24];
     weights[4..16].fill(1);
     let traffic = formatdoc! {"
@@ -95,7 +95,7 @@ fn a_peak_follows_the_time_of_day() {
 /// The bursts last from 0 to 8 s, 20 to 28 s and 40 to 48 s. The peak covers the last 3 s of the
 /// second one and the first 5 s of the third one.
 #[test]
-fn a_peak_can_start_within_a_burst() {
+fn peak_can_start_mid_burst() {
     let case = case_with(indoc! {"
         arrivals.bursts = { at = ['0s', '20s', '40s'], for = '8s', rate = '400/s' }
         [peak.sale]
@@ -110,7 +110,7 @@ fn a_peak_can_start_within_a_burst() {
 
 /// The duration cuts the peak halfway up its ramp, where the factor is 3.
 #[test]
-fn the_end_of_the_trial_cuts_a_peak() {
+fn trial_end_truncates_peak() {
     let case = case_with(&format!(
         "reads = '100/s'{}",
         SALE.replace("start = '10s'", "start = '55s'")
@@ -118,35 +118,39 @@ fn the_end_of_the_trial_cuts_a_peak() {
     assert_close(case.operations(), 100.0 * (55.0 + 2.0 * 5.0));
 }
 
-fn starts_of_reads(peak: &str) -> Vec<Time> {
+fn read_start_times(peak: &str) -> Vec<Time> {
     let history = first_history(&case_with(&format!("reads = '20/s'{peak}")));
-    history.records.iter().map(|record| record.begun).collect()
+    history
+        .records
+        .iter()
+        .map(|record| record.started_at)
+        .collect()
 }
 
 #[test]
-fn a_peak_keeps_the_usual_operations() {
-    let with_peak = starts_of_reads(SALE);
-    for start in starts_of_reads("") {
+fn peak_preserves_baseline_arrivals() {
+    let with_peak = read_start_times(SALE);
+    for start in read_start_times("") {
         assert!(with_peak.binary_search(&start).is_ok());
     }
 }
 
 #[test]
-fn both_executions_agree_on_a_peak() {
+fn sequential_and_partitioned_execution_agree() {
     let text = format!("{FOUR_CITIES}reads = '90/s'\nwrites = '10/s'{SALE}")
         .replace("keys.count", "cache.edge.ttl = '5s'\nkeys.count");
     let case = &load(&text).cases[0];
 
-    let general = run_trial(case, 0, Execution::General, 1, &|_| true).unwrap();
-    let mut direct = run_trial(case, 0, Execution::Direct, 2, &|_| true).unwrap();
-    direct.events = general.events;
-    assert!(direct.to_bytes() == general.to_bytes());
+    let sequential = run_trial(case, 0, Execution::Sequential, 1, &|_| true).unwrap();
+    let mut partitioned = run_trial(case, 0, Execution::Partitioned, 2, &|_| true).unwrap();
+    partitioned.events = sequential.events;
+    assert!(partitioned.to_bytes() == sequential.to_bytes());
 }
 
 /// One server with 2 ms for each request has a load of 0.24 at 120 requests/s. The mean of the
 /// trial is 0.72, and the peak has 1.2, with 100 writes/s.
 #[test]
-fn load_and_limits_are_checked_at_the_peak() {
+fn load_and_limits_are_checked_at_peak() {
     let site = indoc! {"
         [site.store]
         at = 'FRA'
@@ -167,7 +171,7 @@ fn load_and_limits_are_checked_at_the_peak() {
 }
 
 #[test]
-fn closed_loops_do_not_change() {
+fn peak_does_not_affect_closed_loops() {
     let robots = indoc! {"
         [client.robots]
         at = 'FRA'
@@ -175,7 +179,7 @@ fn closed_loops_do_not_change() {
         arrivals.closed = { clients = 1, think = '1s' }"};
     let scenario = load(&format!("{FOUR_CITIES}writes = '1/s'{SALE}{robots}"));
 
-    assert_eq!(scenario.cases[0].populations[1].streams.len(), 1);
+    assert_eq!(scenario.cases[0].client_groups[1].streams.len(), 1);
     assert_eq!(
         scenario.warnings(),
         [
@@ -186,7 +190,7 @@ fn closed_loops_do_not_change() {
 }
 
 #[test]
-fn mistakes_are_reported() {
+fn invalid_peaks_are_reported() {
     let valid = format!("{FOUR_CITIES}reads = '100/s'{SALE}");
     let mut messages = Transcript::default();
     for (old, new) in [
@@ -205,7 +209,10 @@ fn mistakes_are_reported() {
         ("reads = '100/s'", "trace.file = 'trace.csv'"),
         ("reads = '100/s'", "writes = '1e9/s'"),
     ] {
-        messages.add(new.replace('\n', " "), errors_of(&valid.replace(old, new)));
+        messages.add(
+            new.replace('\n', " "),
+            load_errors(&valid.replace(old, new)),
+        );
     }
 
     messages.assert_eq(stored("planning/mistakes_in_peaks"));

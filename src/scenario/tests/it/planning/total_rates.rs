@@ -8,7 +8,7 @@ use edgelag_test_support::lab::{load, load_with, load_with_file, trial, try_load
 use edgelag_test_support::scenario_text::with_clients_at;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
-use super::{FOUR_CITIES, assert_close, errors_of};
+use super::{FOUR_CITIES, assert_close, load_errors};
 
 const TOTALS: &str = "reads = '300/s'\nwrites = '100/s'\n";
 const ARRIVALS: &str = "arrivals.poisson = '10/s'\nmix = { read = 0.5, update = 0.5 }\n";
@@ -18,17 +18,17 @@ const ARRIVALS: &str = "arrivals.poisson = '10/s'\nmix = { read = 0.5, update = 
 fn assert_rates(case: &Case, expected: &[(OpKind, f64)]) {
     for kind in OpKind::ALL {
         let mut total = 0.0;
-        for stream in &case.populations[0].streams {
-            total += stream.per_second * stream.mix.share(kind);
+        for stream in &case.client_groups[0].streams {
+            total += stream.per_second * stream.mix.fraction(kind);
         }
 
-        let listed = expected.iter().find(|(other, _)| *other == kind);
-        assert_close(total, listed.map_or(0.0, |&(_, rate)| rate));
+        let entry = expected.iter().find(|(other, _)| *other == kind);
+        assert_close(total, entry.map_or(0.0, |&(_, rate)| rate));
     }
 }
 
 #[test]
-fn each_kind_has_its_rate() {
+fn sets_rate_per_operation_kind() {
     let text = formatdoc! {"
         {FOUR_CITIES}{TOTALS}updates = '60/min'
         deletes = '2/s'"};
@@ -51,14 +51,14 @@ fn totals_are_split_evenly_or_by_weight() {
         ),
     ] {
         let scenario = load(&with_clients_at(&format!("{FOUR_CITIES}{TOTALS}"), at));
-        let streams = &scenario.cases[0].populations[0].streams;
+        let streams = &scenario.cases[0].client_groups[0].streams;
         let rates: Vec<f64> = streams.iter().map(|stream| stream.per_second).collect();
         assert_eq!(rates, expected);
     }
 }
 
 #[test]
-fn both_forms_give_the_same_trial() {
+fn totals_and_arrivals_produce_identical_trials() {
     let arrivals = "arrivals.poisson = '400/s'\nmix = { read = 3, write = 1 }\n";
     for day in ["", "day.sine = { peak = '20h', night = 0.2 }"] {
         let by_totals = trial(&format!("{FOUR_CITIES}{TOTALS}{day}"));
@@ -68,7 +68,7 @@ fn both_forms_give_the_same_trial() {
 }
 
 /// The last case of `base` with these keys of the users, for each way to set them.
-fn overridden(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
+fn cases_with_overrides(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
     let mut table = String::new();
     let mut paths = String::new();
     let mut axes = String::new();
@@ -101,22 +101,22 @@ fn overridden(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
 }
 
 #[test]
-fn totals_replace_arrivals_and_their_mix() {
+fn totals_replace_arrivals_and_mix() {
     let base = format!("{FOUR_CITIES}{ARRIVALS}");
-    for case in overridden(&base, &[("reads", "70/s"), ("writes", "7/s")]) {
+    for case in cases_with_overrides(&base, &[("reads", "70/s"), ("writes", "7/s")]) {
         assert_rates(&case, &[(OpKind::Read, 70.0), (OpKind::Write, 7.0)]);
     }
 }
 
 #[test]
-fn a_total_keeps_the_other_totals() {
-    for case in overridden(&format!("{FOUR_CITIES}{TOTALS}"), &[("reads", "70/s")]) {
+fn overriding_one_total_preserves_others() {
+    for case in cases_with_overrides(&format!("{FOUR_CITIES}{TOTALS}"), &[("reads", "70/s")]) {
         assert_rates(&case, &[(OpKind::Read, 70.0), (OpKind::Write, 100.0)]);
     }
 }
 
 #[test]
-fn mistakes_are_reported() {
+fn invalid_total_rates_are_reported() {
     let mut messages = Transcript::default();
     for keys in [
         "reads = '1/s'\narrivals.poisson = '1/s'",
@@ -126,7 +126,7 @@ fn mistakes_are_reported() {
         "writes = '1/s'\nhedge.after = '10ms'",
     ] {
         let heading = keys.replace('\n', ", ");
-        messages.add(heading, errors_of(&format!("{FOUR_CITIES}{keys}")));
+        messages.add(heading, load_errors(&format!("{FOUR_CITIES}{keys}")));
     }
 
     messages.assert_eq(stored("planning/mistakes_in_total_rates"));
@@ -134,14 +134,14 @@ fn mistakes_are_reported() {
 
 /// One key of the other form would drop the inherited operations that it says nothing about.
 #[test]
-fn operations_do_not_vanish_silently() {
-    for (inherited, own) in [
+fn rejects_override_that_drops_operations() {
+    for (inherited, override_key) in [
         (ARRIVALS, "reads"),
         (ARRIVALS, "writes"),
         (ARRIVALS, "updates"),
         (TOTALS, "arrivals.poisson"),
     ] {
-        let text = format!("extends = 'base.toml'\nclient.users.{own} = '70/s'");
+        let text = format!("extends = 'base.toml'\nclient.users.{override_key} = '70/s'");
         let error = try_load(&text, &format!("{FOUR_CITIES}{inherited}")).unwrap_err();
         assert!(error.contains("cannot be combined"), "{error}");
     }

@@ -1,10 +1,10 @@
 //! Presets of strongly consistent systems have no stale reads, and those of their weaker modes do.
 
-use super::{find, load, show};
+use super::{find, load, run_preset};
 
 /// Outages as TOML in which up to four replicas of a preset are down in turn. Each returns without
 /// the writes that it has missed.
-fn outages_in_turn(preset: &str) -> String {
+fn rolling_outages(preset: &str) -> String {
     let case = &load(find(preset), &[]).cases[0];
     let mut outages = Vec::new();
     for (&replica, second) in case.namespaces[0].placement.at.iter().zip([4, 11, 18, 25]) {
@@ -31,11 +31,11 @@ fn strongly_consistent_presets_are_never_stale() {
     ];
 
     for name in strong {
-        let outages = outages_in_turn(name);
+        let outages = rolling_outages(name);
         let outages = format!("fault={{ {outages} }}");
 
-        let found = show(name, &["trials=2", "warmup=2s", "duration=32s", &outages]);
-        assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{name}");
+        let result = run_preset(name, &["trials=2", "warmup=2s", "duration=32s", &outages]);
+        assert_eq!(result.read("stale_rate", "rate").value, 0.0, "{name}");
     }
 }
 
@@ -53,7 +53,7 @@ fn weakly_consistent_presets_are_stale() {
         "mysql-replicas",
         "elasticache-global",
     ] {
-        let found = show(name, &["trials=2", "warmup=20s", "duration=50s"]);
-        assert!(found.read("stale_rate", "rate").value > 0.001, "{name}");
+        let result = run_preset(name, &["trials=2", "warmup=20s", "duration=50s"]);
+        assert!(result.read("stale_rate", "rate").value > 0.001, "{name}");
     }
 }

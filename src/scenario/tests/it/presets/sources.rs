@@ -1,9 +1,9 @@
 //! Each preset says when it was checked, and where each value of its system comes from.
 
-use edgelag_scenario::{Evidence, Preset, presets, values_of_preset};
+use edgelag_scenario::{Preset, Provenance, preset_system_values, presets};
 
 #[test]
-fn each_preset_has_a_date() {
+fn every_preset_has_checked_date() {
     let undated = presets()
         .iter()
         .filter(|preset| !preset.text.contains("\n# Checked:     20"));
@@ -12,14 +12,14 @@ fn each_preset_has_a_date() {
 }
 
 #[test]
-fn each_value_of_a_system_has_a_mark() {
+fn every_system_value_has_provenance() {
     let mut unmarked = Vec::new();
     for preset in presets() {
-        let values = values_of_preset(preset);
+        let values = preset_system_values(preset);
         assert!(!values.is_empty(), "{}", preset.name);
 
         for value in values {
-            if matches!(value.evidence, None | Some(Evidence::Unmarked)) {
+            if matches!(value.provenance, None | Some(Provenance::Unmarked)) {
                 unmarked.push(format!("{}: {}", preset.name, value.path));
             }
         }
@@ -34,16 +34,16 @@ fn each_value_of_a_system_has_a_mark() {
 
 /// The numbers of the sources that comments cite, with their brackets.
 fn citations(text: &str) -> Vec<String> {
-    let mut cited = Vec::new();
+    let mut markers = Vec::new();
     for (_, comment) in text.lines().filter_map(|line| line.split_once("# ")) {
         let in_brackets = comment.split('[').skip(1);
         for (number, _) in in_brackets.filter_map(|rest| rest.split_once(']')) {
             if number.parse::<u8>().is_ok() {
-                cited.push(format!("[{number}]"));
+                markers.push(format!("[{number}]"));
             }
         }
     }
-    cited
+    markers
 }
 
 fn lists_source(preset: &Preset, source: &str) -> bool {

@@ -6,9 +6,9 @@ use indoc::formatdoc;
 use edgelag_scenario::Scenario;
 use edgelag_test_support::lab::{first_history, try_load};
 
-fn load(log: &str, head: &str, more: &str) -> Result<Scenario, String> {
+fn load(log: &str, top_level: &str, trace_options: &str) -> Result<Scenario, String> {
     let text = formatdoc! {"
-        {head}
+        {top_level}
         trials = 1
         duration = '1h'
         [namespace.kv]
@@ -18,26 +18,26 @@ fn load(log: &str, head: &str, more: &str) -> Result<Scenario, String> {
         [client.users]
         at = ['LAX', 'SEA']
         namespace = 'kv'
-        trace = {{ file = 't.csv'{more} }}
+        trace = {{ file = 't.csv'{trace_options} }}
     "};
     try_load(&text, log)
 }
 
 /// Each operation as `milliseconds location kind key`, in order of time.
-fn replayed(log: &str) -> Vec<String> {
+fn replay(log: &str) -> Vec<String> {
     let scenario = load(log, "", "").unwrap();
     let case = &scenario.cases[0];
-    let keys = &case.populations[0].trace.as_ref().unwrap().keys;
+    let keys = &case.client_groups[0].trace.as_ref().unwrap().keys;
     let history = first_history(case);
 
     let mut operations = Vec::new();
     for record in &history.records {
         operations.push(format!(
             "{} {} {} {}",
-            record.begun.as_nanos() / 1_000_000,
+            record.started_at.as_nanos() / 1_000_000,
             case.locations[record.location].name,
             record.kind.name(),
-            keys.name_of(record.key).unwrap()
+            keys.name_lossy(record.key).unwrap()
         ));
     }
     operations
@@ -64,7 +64,7 @@ fn cloudflare_line(time: &str, colo: &str, uri: &str) -> String {
 
 /// Six reads of two keys, three in each location. The second read of a key in a location is a hit.
 #[test]
-fn a_log_of_cloudfront_is_replayed_with_its_locations() {
+fn cloudfront_log_preserves_locations() {
     let mut log = CLOUDFRONT_HEADER.to_owned();
     let requests = [
         ("LAX1", "/a"),
@@ -86,16 +86,16 @@ fn a_log_of_cloudfront_is_replayed_with_its_locations() {
         "4000 LAX read /a",
         "5000 SEA read /a",
     ];
-    assert_eq!(replayed(&log), expected);
+    assert_eq!(replay(&log), expected);
 
     let scenario = load(&log, "start = 'cold'", "").unwrap();
-    let finding = &edgelag_test_support::lab::run_all(&scenario)[0];
-    assert_eq!(finding.origin_fraction().value, 0.5);
+    let result = &edgelag_test_support::lab::run_all(&scenario)[0];
+    assert_eq!(result.origin_fraction().value, 0.5);
 }
 
 /// Each edge server delivers a file of its own, and the fields of a distribution can change.
 #[test]
-fn joined_files_of_cloudfront_are_sorted() {
+fn concatenated_cloudfront_logs_are_sorted() {
     let log = [
         CLOUDFRONT_HEADER,
         &cloudfront_line(5, "LAX50-P3", "HEAD", "/a"),
@@ -104,12 +104,12 @@ fn joined_files_of_cloudfront_are_sorted() {
         "/b\tSEA4\t10:00:04\t2026-01-05\r\n",
     ];
     let expected = ["0 LAX write /a", "1000 SEA read /b", "2000 LAX read /a"];
-    assert_eq!(replayed(&log.concat()), expected);
+    assert_eq!(replay(&log.concat()), expected);
 }
 
 /// 1767607200 is 2026-01-05T10:00:00Z, by `date`.
 #[test]
-fn a_log_of_cloudflare_is_replayed_in_each_format_of_times() {
+fn parses_all_cloudflare_timestamp_formats() {
     for [earlier, later] in [
         ["\"2026-01-05T10:00:00Z\"", "\"2026-01-05T10:00:02Z\""],
         ["1767607200", "1767607202"],
@@ -119,24 +119,24 @@ fn a_log_of_cloudflare_is_replayed_in_each_format_of_times() {
     ] {
         let log = cloudflare_line(later, "SEA", "/a?v=2") + &cloudflare_line(earlier, "LAX", "/a");
         let expected = ["0 LAX read a.example/a", "2000 SEA read a.example/a?v=2"];
-        assert_eq!(replayed(&log), expected, "{log}");
+        assert_eq!(replay(&log), expected, "{log}");
     }
 
-    let least = r#"{"EdgeStartTimestamp":1767607200,"ClientRequestPath":"/a"}"#;
-    assert!(replayed(least)[0].ends_with(" read /a"));
+    let minimal_entry = r#"{"EdgeStartTimestamp":1767607200,"ClientRequestPath":"/a"}"#;
+    assert!(replay(minimal_entry)[0].ends_with(" read /a"));
 }
 
 #[test]
-fn points_of_presence_are_locations_in_csv_too() {
+fn csv_accepts_pop_codes_as_locations() {
     let expected = ["0 LAX read a", "1000 SEA read a"];
     assert_eq!(
-        replayed("time,key,location\n0,a,LAX1\n1,a,SEA19-C1\n"),
+        replay("time,key,location\n0,a,LAX1\n1,a,SEA19-C1\n"),
         expected
     );
 }
 
 #[test]
-fn what_cannot_be_replayed_is_an_error() {
+fn rejects_invalid_logs() {
     let cloudfront = |line: String| {
         format!(
             "{CLOUDFRONT_HEADER}{}{line}",
@@ -194,7 +194,7 @@ fn what_cannot_be_replayed_is_an_error() {
 /// One line in ten is cut, at each possible length. All lines are replayed or counted as bad.
 #[test]
 #[ignore = "slow"]
-fn every_line_of_a_damaged_log_is_counted() {
+fn corrupt_log_accounts_for_every_line() {
     let cloudfront = (0..50).map(|second| cloudfront_line(second, "LAX1", "GET", "/a"));
     let cloudflare =
         (0..50).map(|second| cloudflare_line(&(1_767_607_200 + second).to_string(), "LAX", "/a"));
@@ -206,22 +206,22 @@ fn every_line_of_a_damaged_log_is_counted() {
         for length in 1..lines[0].len() - 1 {
             let mut log = header.to_owned();
             for (index, line) in lines.iter().enumerate() {
-                let kept = if index % 10 == 9 {
+                let text = if index % 10 == 9 {
                     &line[..length]
                 } else {
                     line.trim_end()
                 };
-                log += &format!("{kept}\n");
+                log += &format!("{text}\n");
             }
 
             let scenario = load(&log, "skip_bad_rows = true", "").unwrap();
-            let counts = &scenario.cases[0].populations[0]
+            let counts = &scenario.cases[0].client_groups[0]
                 .trace
                 .as_ref()
                 .unwrap()
                 .counts;
-            assert_eq!(counts.rows + counts.bad, 50, "{log}");
-            assert!(counts.bad <= 5, "{log}");
+            assert_eq!(counts.rows + counts.invalid, 50, "{log}");
+            assert!(counts.invalid <= 5, "{log}");
         }
     }
 }

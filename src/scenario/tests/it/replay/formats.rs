@@ -9,9 +9,9 @@ use edgelag_test_support::lab::{first_history, try_load};
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 /// Loads clients that replay `trace` with further settings.
-fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
+fn load(options: &str, trace: &str, preamble: &str) -> Result<Scenario, String> {
     let text = formatdoc! {r#"
-        {head}
+        {preamble}
         trials = 1
         duration = "20s"
         [namespace.kv]
@@ -22,26 +22,32 @@ fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
         [client.users]
         at = "SJC"
         namespace = "kv"
-        trace = {{ file = "t.csv"{more} }}
+        trace = {{ file = "t.csv"{options} }}
     "#};
     try_load(&text, trace)
 }
 
 /// Start times in milliseconds with the numbers of keys.
-fn begun(scenario: &Scenario) -> Vec<(u64, &'static str, u32)> {
+fn replayed_ops(scenario: &Scenario) -> Vec<(u64, &'static str, u32)> {
     let history = first_history(&scenario.cases[0]);
     let records = history.records.iter();
-    let mut begun: Vec<_> = records
-        .map(|it| (it.begun.as_nanos() / 1_000_000, it.kind.name(), it.key.0))
+    let mut ops: Vec<_> = records
+        .map(|record| {
+            (
+                record.started_at.as_nanos() / 1_000_000,
+                record.kind.name(),
+                record.key.0,
+            )
+        })
         .collect();
-    begun.sort_unstable();
-    begun
+    ops.sort_unstable();
+    ops
 }
 
 /// Asserts the whole message for a trace with more settings.
 #[track_caller]
-fn refused(more: &str, trace: &str, expected: impl IntoData) {
-    let error = load(more, trace, "").expect_err("it is no trace");
+fn assert_rejected(options: &str, trace: &str, expected: impl IntoData) {
+    let error = load(options, trace, "").expect_err("it is no trace");
     assert_text(error, expected);
 }
 
@@ -54,9 +60,9 @@ const TWITTER: &str = indoc! {"
 
 /// The first line is a row and must not be read as column names.
 #[test]
-fn a_trace_without_a_header() {
-    let help = "columns = { time = 1, key = 2, size = 4, operation = 6, ttl = 7 }";
-    refused(
+fn headerless_trace_requires_column_numbers() {
+    let columns = "columns = { time = 1, key = 2, size = 4, operation = 6, ttl = 7 }";
+    assert_rejected(
         "",
         TWITTER,
         str![[r#"
@@ -70,7 +76,7 @@ error: `t.csv`: it has no header; its first line is a row
 
 "#]],
     );
-    refused(
+    assert_rejected(
         r#", columns = { time = "0", key = "a" }"#,
         TWITTER,
         str![[r#"
@@ -84,7 +90,7 @@ error: `t.csv`: it has no header; its first line is a row
 
 "#]],
     );
-    refused(
+    assert_rejected(
         ", header = false",
         TWITTER,
         str![[r#"
@@ -98,7 +104,7 @@ error: `t.csv`: it has no header
 
 "#]],
     );
-    refused(
+    assert_rejected(
         r#", header = false, columns.time = "0""#,
         TWITTER,
         str![[r#"
@@ -112,7 +118,7 @@ error: `t.csv`: it has no header, so column `0` cannot be found by name
 
 "#]],
     );
-    refused(
+    assert_rejected(
         ", header = false, columns = { time = 1, key = 9 }",
         TWITTER,
         str![[r#"
@@ -125,13 +131,15 @@ error: `t.csv`: it has no column 9; its first line has 7 fields
 "#]],
     );
 
-    let read = load(&format!(", header = false, {help}"), TWITTER, "").expect("all is given");
+    let scenario =
+        load(&format!(", header = false, {columns}"), TWITTER, "").expect("all is given");
     assert_eq!(
-        begun(&read),
+        replayed_ops(&scenario),
         [(0, "read", 0), (0, "write", 1), (1_000, "read", 0)]
     );
     assert_eq!(
-        read.warnings()
+        scenario
+            .warnings()
             .iter()
             .filter(|warning| warning.contains("t.csv"))
             .count(),
@@ -142,7 +150,7 @@ error: `t.csv`: it has no column 9; its first line has 7 fields
 #[test]
 fn duplicate_column_names() {
     let trace = "time,key,key,op\n1,a,b,get\n";
-    refused(
+    assert_rejected(
         "",
         trace,
         str![[r#"
@@ -156,13 +164,13 @@ error: `t.csv`: it has two columns named `key`
 
 "#]],
     );
-    let read = load(", columns.key = 3", trace, "").expect("the column is given");
-    assert_eq!(begun(&read), [(0, "read", 0)]);
+    let scenario = load(", columns.key = 3", trace, "").expect("the column is given");
+    assert_eq!(replayed_ops(&scenario), [(0, "read", 0)]);
 }
 
 #[test]
-fn files_that_are_no_tables() {
-    refused(
+fn rejects_non_csv_files() {
+    assert_rejected(
         "",
         "{\"time\":1,\"key\":\"a\"}\n",
         str![[r#"
@@ -176,7 +184,7 @@ error: `t.csv`: it is JSON or NDJSON, not CSV
 
 "#]],
     );
-    refused(
+    assert_rejected(
         "",
         "2026-01-01 00:00:10:123 10 sec: 1200 operations; 120 current ops/sec;\n",
         str![[r#"
@@ -190,7 +198,7 @@ error: `t.csv`: it is a YCSB report, not CSV; it contains no individual operatio
 
 "#]],
     );
-    refused(
+    assert_rejected(
         "",
         "\u{7f}ELF\u{2}\u{1}\n",
         str![[r#"
@@ -207,9 +215,9 @@ error: `t.csv`: it is not CSV; its first line is not text
 /// Milliseconds since 1970 in a column of seconds are an error, and dates are valid times. By hand:
 /// 1.25 s and 2 s after the first.
 #[test]
-fn times_in_other_forms() {
+fn parses_epoch_millis_and_dates() {
     let millis = "time,key\n1604038471123,a\n1604038471323,b\n";
-    refused(
+    assert_rejected(
         "",
         millis,
         str![[r#"
@@ -225,18 +233,18 @@ error: all 2 rows of `t.csv` cannot be replayed
 "#]],
     );
 
-    let read = load(r#", unit = "ms""#, millis, "").expect("the unit is given");
-    assert_eq!(begun(&read), [(0, "read", 0), (200, "read", 1)]);
+    let scenario = load(r#", unit = "ms""#, millis, "").expect("the unit is given");
+    assert_eq!(replayed_ops(&scenario), [(0, "read", 0), (200, "read", 1)]);
     let dates = indoc! {"
         time,key,op
         2024-05-01T00:00:00Z,a,get
         2024-05-01T00:00:01.250Z,b,get
         2024-05-01T02:00:02+02:00,a,put
     "};
-    let read = load("", dates, "").expect("dates are times");
+    let scenario = load("", dates, "").expect("dates are times");
 
     assert_eq!(
-        begun(&read),
+        replayed_ops(&scenario),
         [(0, "read", 0), (1_250, "read", 1), (2_000, "write", 0)]
     );
 }
@@ -246,7 +254,7 @@ error: all 2 rows of `t.csv` cannot be replayed
 #[test]
 fn bad_rows_and_unsorted_files() {
     let trace = "time,key\n1,a\n2,b\n5,\n6,f\n";
-    refused(
+    assert_rejected(
         "",
         trace,
         str![[r#"
@@ -262,9 +270,9 @@ error: `t.csv` has 1 row that cannot be replayed
 "#]],
     );
 
-    let read = load("", trace, "skip_bad_rows = true").expect("the other rows are valid");
+    let scenario = load("", trace, "skip_bad_rows = true").expect("the other rows are valid");
     assert_eq!(
-        begun(&read),
+        replayed_ops(&scenario),
         [(0, "read", 0), (1_000, "read", 1), (5_000, "read", 2)]
     );
 
@@ -291,9 +299,9 @@ error: `t.csv` is not sorted by time: line 4 is earlier than the one before
 
 /// The trace determines the number of keys, unless the scenario sets a greater one.
 #[test]
-fn keys_are_counted_in_the_trace() {
-    let read = load("", "time,key\n1,a\n2,b\n3,a\n", "").expect("the trace names its keys");
-    assert_eq!(read.cases[0].namespaces[0].catalog.count(), 2);
+fn infers_key_count_from_trace() {
+    let scenario = load("", "time,key\n1,a\n2,b\n3,a\n", "").expect("the trace names its keys");
+    assert_eq!(scenario.cases[0].namespaces[0].catalog.count(), 2);
 
     let mut messages = Transcript::default();
     for keys in ["keys = {}\n", ""] {
@@ -311,9 +319,9 @@ fn keys_are_counted_in_the_trace() {
         let error =
             load("arrivals.poisson = \"1/s\"\n").expect_err("the number of keys is unknown");
         messages.add(keys, error);
-        let read =
+        let scenario =
             load("trace.file = \"t.csv\"\n").expect("the trace determines the number of keys");
-        assert_eq!(read.cases[0].namespaces[0].catalog.count(), 2);
+        assert_eq!(scenario.cases[0].namespaces[0].catalog.count(), 2);
     }
 
     messages.assert_eq(stored("replay/formats/keys_are_counted_in_the_trace"));

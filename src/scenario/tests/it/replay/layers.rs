@@ -22,7 +22,7 @@ const ARRIVALS: &str = indoc! {r#"
     mix = { read = 0.9, write = 0.1 }
     day.sine = { peak = "20h", night = 0.2 }
 "#};
-const REPLAYED: &str = "trace = { file = \"t.csv\", start = \"0\" }\n";
+const TRACE_SETTING: &str = "trace = { file = \"t.csv\", start = \"0\" }\n";
 
 fn load(text: &str, base: &str) -> Result<Scenario, String> {
     let files = |name: &str| match name {
@@ -32,41 +32,41 @@ fn load(text: &str, base: &str) -> Result<Scenario, String> {
     scenario::load("case", text.as_bytes(), &[], &files).map_err(|failure| failure.to_string())
 }
 
-fn with_trace() -> String {
+fn trace_scenario() -> String {
     formatdoc! {r#"
         {NAMESPACE}[client.users]
         at = ["FRA", "SIN"]
         namespace = "kv"
-        {REPLAYED}"#}
+        {TRACE_SETTING}"#}
 }
 
 fn has_trace(case: &Case) -> bool {
-    case.populations[0].trace.is_some()
+    case.client_groups[0].trace.is_some()
 }
 
 /// The extending file determines how operations begin: a trace replaces arrivals, mix and day, and
 /// arrivals replace a trace. Both in the same file are an error.
 #[test]
-fn a_trace_replaces_inherited_arrivals() {
+fn trace_overrides_inherited_arrivals() {
     let base = format!("{NAMESPACE}{ARRIVALS}");
-    let over = format!("extends = \"base.toml\"\nclient.users.{REPLAYED}");
-    assert!(has_trace(&load(&over, &base).unwrap().cases[0]));
+    let overlay = format!("extends = \"base.toml\"\nclient.users.{TRACE_SETTING}");
+    assert!(has_trace(&load(&overlay, &base).unwrap().cases[0]));
 
     let variant = formatdoc! {"
         {base}[variant.as-it-is]
         [variant.recorded.client.users]
-        {REPLAYED}"};
+        {TRACE_SETTING}"};
     let variants = load(&variant, "").expect("it is right").cases;
     assert!(variants.iter().any(has_trace));
 
-    let base = with_trace();
-    let over = "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\n";
-    assert!(!has_trace(&load(over, &base).unwrap().cases[0]));
+    let base = trace_scenario();
+    let overlay = "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\n";
+    assert!(!has_trace(&load(overlay, &base).unwrap().cases[0]));
 
     let both = formatdoc! {r#"
         extends = "base.toml"
         client.users.arrivals.poisson = "7/s"
-        client.users.{REPLAYED}"#};
+        client.users.{TRACE_SETTING}"#};
     let failure = load(&both, &base).expect_err("it is wrong");
     assert_text(
         &failure,
@@ -86,20 +86,20 @@ error: `arrivals` and `trace` cannot be combined: a trace sets the times of oper
 /// The points of a sweep share their trace. Only what changes the replayed rows reads it again,
 /// here the duration. Cases with different times are resolved twice, to share what they leave out.
 #[test]
-fn a_sweep_reads_its_trace_once() {
-    let text = with_trace();
-    let opened = Arc::new(AtomicUsize::new(0));
+fn sweep_reads_trace_once() {
+    let text = trace_scenario();
+    let open_count = Arc::new(AtomicUsize::new(0));
     let files = |_: &str| {
-        let opened = opened.clone();
+        let open_count = open_count.clone();
         Ok(SourceFile::new(move || {
-            opened.fetch_add(1, Ordering::Relaxed);
+            open_count.fetch_add(1, Ordering::Relaxed);
             Ok(Box::new(Cursor::new(
                 "time,location,key\n1,FRA,a\n60,SIN,b\n",
             )))
         }))
     };
 
-    for (sweep, times_read, rows) in [
+    for (sweep, expected_opens, rows) in [
         (
             "'network.rtt.constant' = ['1ms', '2ms', '3ms']",
             1,
@@ -111,11 +111,14 @@ fn a_sweep_reads_its_trace_once() {
         let cases = scenario::load("case", text.as_bytes(), &[], &files)
             .expect("it is right")
             .cases;
-        assert_eq!(opened.swap(0, Ordering::Relaxed), times_read);
+        assert_eq!(open_count.swap(0, Ordering::Relaxed), expected_opens);
 
         assert_eq!(cases.len(), rows.len());
         for (case, rows) in cases.iter().zip(rows) {
-            let trace = case.populations[0].trace.as_ref().expect("it is replayed");
+            let trace = case.client_groups[0]
+                .trace
+                .as_ref()
+                .expect("it is replayed");
             assert_eq!(trace.counts.rows, rows);
             assert_eq!(trace.keys.count() as u64, rows, "each row has its own key");
         }

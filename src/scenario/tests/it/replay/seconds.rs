@@ -6,7 +6,7 @@ use edgelag_test_support::lab::load_with_file;
 
 /// A trace has no operations before its start, so a part of it has to fill the caches.
 #[test]
-fn a_trace_warms_its_caches_or_is_refused() {
+fn trace_must_cover_cache_warmup() {
     let text = indoc! {r#"
         [namespace.kv]
         replicas = ["FRA"]

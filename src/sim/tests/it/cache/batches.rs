@@ -1,6 +1,6 @@
 //! Purges that are collected and sent together, and the time at which faults act on a purge.
 
-use edgelag_test_support::caches::{PERIOD, READS, WRITES, batched};
+use edgelag_test_support::caches::{PERIOD, READ_RATE, WRITE_RATE, batched};
 use edgelag_test_support::lab::{self, agrees_within};
 
 /// The share of stale reads, with reads at rate λ, writes at rate μ and a period T.
@@ -9,56 +9,57 @@ use edgelag_test_support::lab::{self, agrees_within};
 /// time t of the period is stale if a write came first: 1 − e^(−μt). After a purge, that write must
 /// also follow the first read, which makes 1 − (λe^(−μt) − μe^(−λt)) / (λ − μ). A period without
 /// any read (e^(−25)) is neglected.
-fn stale_share() -> f64 {
+fn expected_stale_rate() -> f64 {
     let mean_decay = |rate: f64| (1.0 - f64::exp(-rate * PERIOD)) / (rate * PERIOD);
-    let purged = 1.0 - f64::exp(-WRITES * PERIOD);
+    let purge_probability = 1.0 - f64::exp(-WRITE_RATE * PERIOD);
 
-    let if_kept = 1.0 - mean_decay(WRITES);
-    let if_purged =
-        1.0 - (READS * mean_decay(WRITES) - WRITES * mean_decay(READS)) / (READS - WRITES);
-    purged * if_purged + (1.0 - purged) * if_kept
+    let if_kept = 1.0 - mean_decay(WRITE_RATE);
+    let if_purged = 1.0
+        - (READ_RATE * mean_decay(WRITE_RATE) - WRITE_RATE * mean_decay(READ_RATE))
+            / (READ_RATE - WRITE_RATE);
+    purge_probability * if_purged + (1.0 - purge_probability) * if_kept
 }
 
 /// A naive simulation gives 53.8% and 96.6%; purges with independent delays of up to 10 s give
 /// 36.9% and 92.5%. Each batch with a purge causes one miss among λT reads.
 #[test]
-fn stale_reads_and_hits_match_the_formula() {
-    let hits = 1.0 - (1.0 - f64::exp(-WRITES * PERIOD)) / (READS * PERIOD);
-    assert!((stale_share() - 0.538).abs() < 0.002);
+fn stale_rate_and_hit_ratio_match_closed_form() {
+    let hits = 1.0 - (1.0 - f64::exp(-WRITE_RATE * PERIOD)) / (READ_RATE * PERIOD);
+    assert!((expected_stale_rate() - 0.538).abs() < 0.002);
 
     for keys in [1, 4] {
-        let found = lab::run(&batched(keys, ""));
+        let result = lab::run(&batched(keys, ""));
 
-        let stale = found.read("stale_rate", "rate");
-        agrees_within(0.03, "stale", stale, stale_share(), 0.0);
-        agrees_within(0.005, "hits", found.read("hit_ratio", "rate"), hits, 0.0);
+        let stale = result.read("stale_rate", "rate");
+        agrees_within(0.03, "stale", stale, expected_stale_rate(), 0.0);
+        agrees_within(0.005, "hits", result.read("hit_ratio", "rate"), hits, 0.0);
     }
 }
 
 /// The next batch that arrives with a purge of the key causes one miss. If each purge were lost by
 /// itself, 1 − e^(−μT/2) = 63% of the batches would do so, instead of 43%.
 #[test]
-fn a_batch_is_lost_as_a_whole() {
-    let arriving = 0.5 * (1.0 - f64::exp(-WRITES * PERIOD));
-    let hits = 1.0 - arriving / (READS * PERIOD);
+fn loss_drops_whole_batch() {
+    let delivery_probability = 0.5 * (1.0 - f64::exp(-WRITE_RATE * PERIOD));
+    let hits = 1.0 - delivery_probability / (READ_RATE * PERIOD);
 
-    let found = lab::run(&batched(1, "loss = 0.5"));
-    agrees_within(0.005, "hits", found.read("hit_ratio", "rate"), hits, 0.0);
+    let result = lab::run(&batched(1, "loss = 0.5"));
+    agrees_within(0.005, "hits", result.read("hit_ratio", "rate"), hits, 0.0);
 }
 
 /// A write waits for a time that is uniform up to the period.
 #[test]
-fn an_old_value_lasts_until_the_next_batch() {
-    let found = lab::run(&batched(1, ""));
+fn stale_value_lasts_until_next_batch() {
+    let result = lab::run(&batched(1, ""));
 
-    let longest = found.read("staleness", "max");
-    assert!((9.9..=PERIOD).contains(&longest.value), "{longest:?}");
-    assert!(!longest.is_lower_bound(), "{longest:?}");
+    let max = result.read("staleness", "max");
+    assert!((9.9..=PERIOD).contains(&max.value), "{max:?}");
+    assert!(!max.is_lower_bound(), "{max:?}");
 }
 
 /// The longest time for which an old value is read. A trace has the only write, at 20 s, and a read
 /// in each second. `fault` has the times at which all purges are lost.
-fn longest_stale(purge: &str, fault: &str) -> f64 {
+fn max_staleness(purge: &str, fault_window: &str) -> f64 {
     let mut trace = String::from("time,op,key\n");
     for second in 0..100 {
         if second == 20 {
@@ -87,25 +88,25 @@ fn longest_stale(purge: &str, fault: &str) -> f64 {
 
         [fault.loss]
         what.link-down = {{ from = "FRA", to = "IAD", one_way = true }}
-        {fault}
+        {fault_window}
         "#
     );
-    let found = lab::run_all(&lab::load_with_file(&text, &trace)).remove(0);
-    found.read("staleness", "max").value
+    let result = lab::run_all(&lab::load_with_file(&text, &trace)).remove(0);
+    result.read("staleness", "max").value
 }
 
 #[test]
-fn faults_act_on_a_purge_when_it_is_sent() {
+fn faults_apply_at_purge_send_time() {
     let at_commit = "start = '19s'\nfor = '1000001us'";
     let after_commit = "start = '20000001us'\nfor = '30s'";
 
-    assert!(longest_stale("batch = '10s'", at_commit) <= 10.0);
-    assert!(longest_stale("batch = '10s'", after_commit) > 70.0);
+    assert!(max_staleness("batch = '10s'", at_commit) <= 10.0);
+    assert!(max_staleness("batch = '10s'", after_commit) > 70.0);
 
-    let repeated = longest_stale("repeat_after = '5s'", at_commit);
+    let repeated = max_staleness("repeat_after = '5s'", at_commit);
     assert!((4.5..=5.0).contains(&repeated), "{repeated}");
 
     // The batch is lost, and its repetition 40 s later is not.
-    let both = longest_stale("batch = '10s', repeat_after = '40s'", after_commit);
+    let both = max_staleness("batch = '10s', repeat_after = '40s'", after_commit);
     assert!((39.0..=50.0).contains(&both), "{both}");
 }

@@ -1,19 +1,22 @@
 //! `ttl_capped` is a second limit beside the TTL that the user has set. Messages take no time. A
 //! key is read λ times a second, and written μ times.
 
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::caches::twenty_keys;
-use edgelag_test_support::lab::{Finding, agrees_within, load, run, try_load};
+use edgelag_test_support::lab::{CaseResult, agrees_within, load, run, try_load};
 
-use super::rules::stale;
+use super::rules::stale_rate;
 
 /// The age of the oldest stale read, in seconds.
-fn oldest(found: &Finding) -> f64 {
-    let nanos = found.each(|tally| tally.overdue.max()).max().flatten();
+fn max_stale_secs(result: &CaseResult) -> f64 {
+    let nanos = result
+        .per_trial(|counters| counters.overdue.max())
+        .max()
+        .flatten();
     nanos.unwrap_or(0) as f64 / 1e9
 }
 
-fn hits_with_ttl_from(start: &str) -> Estimate {
+fn hits_with_ttl_from(start: &str) -> IntervalEstimate {
     let caches = format!(
         "cache.local = {{ ttl = '1h', ttl_from = '{start}', ttl_capped = true }}, \
          cache.edge.ttl = '3s', cache.upper = {{ ttl = '60s', at = ['origin'] }}"
@@ -23,7 +26,7 @@ fn hits_with_ttl_from(start: &str) -> Estimate {
 
 /// No value is older than 63 s, so an hour from the origin never binds.
 #[test]
-fn a_cap_counts_from_the_fill_wherever_the_ttl_starts() {
+fn cap_starts_at_fill_regardless_of_ttl_from() {
     // Each miss is followed by λ × 3 s hits.
     for start in ["fill", "origin"] {
         agrees_within(0.01, start, hits_with_ttl_from(start), 6.0 / 7.0, 0.0);
@@ -31,35 +34,35 @@ fn a_cap_counts_from_the_fill_wherever_the_ttl_starts() {
 }
 
 /// The oldest stale read behind capped local caches, through which editors send this mix.
-fn oldest_with(edge: &str, mix: &str) -> f64 {
+fn max_stale_secs_with_editors(edge: &str, mix: &str) -> f64 {
     let caches = format!(
         "cache.local = {{ ttl = '1h', ttl_capped = true, write_through = 1, sub_caches = 2 }}, \
          cache.edge = {{ {edge} }}"
     );
     let editors = format!("arrivals.poisson = '1/s', mix = {{ {mix} }}");
     let text = twenty_keys(&caches, 2.0, 0.05, 100).clients("editors", "app", &editors);
-    oldest(&run(&text.text()))
+    max_stale_secs(&run(&text.text()))
 }
 
 /// Two processes store their own writes. A written value or delete hides later writes of the other
 /// process until it ends, which it does with the TTL of its own kind in the next tier.
 #[test]
-fn values_and_not_found_have_caps_of_their_own() {
+fn positive_and_negative_entries_have_separate_caps() {
     for (edge, mix) in [
         ("ttl = '2s', negative_ttl = '1min'", "write = 1"),
         ("ttl = '2s', negative_ttl = '1s'", "delete = 1"),
         ("ttl = '2s', negative = false", "delete = 1"),
     ] {
-        let seconds = oldest_with(edge, mix);
+        let seconds = max_stale_secs_with_editors(edge, mix);
         assert!((1.8..=2.02).contains(&seconds), "{edge}: {seconds}");
     }
-    assert!(oldest_with("ttl = '2s', negative_ttl = '1min'", "delete = 1") > 30.0);
+    assert!(max_stale_secs_with_editors("ttl = '2s', negative_ttl = '1min'", "delete = 1") > 30.0);
 }
 
 /// The local entry ends when the edge's would without further requests, and then none has come. So
 /// both act as one cache with a TTL T: λ(T − (1 − e^(−μT))/μ) / (1 + λT) of the reads are stale.
 #[test]
-fn a_cap_follows_a_sliding_ttl() {
+fn cap_follows_sliding_ttl() {
     let reads = 0.5;
     let writes = 0.05;
     let ttl = 10.0;
@@ -73,10 +76,13 @@ fn a_cap_follows_a_sliding_ttl() {
         let text = twenty_keys(caches, reads, writes, 400).visibility("delays = [], writes = 1");
         assert_eq!(load(&text.text()).warnings(), [""; 0], "{caches}");
 
-        let found = run(&text.text());
-        agrees_within(0.05, caches, stale(&found), expected, 0.0);
-        let longest = found.read("staleness", "max");
-        assert!((9.5..=10.1).contains(&longest.value), "{longest:?}");
+        let result = run(&text.text());
+        agrees_within(0.05, caches, stale_rate(&result), expected, 0.0);
+        let max_staleness = result.read("staleness", "max");
+        assert!(
+            (9.5..=10.1).contains(&max_staleness.value),
+            "{max_staleness:?}"
+        );
     }
 }
 
@@ -92,9 +98,9 @@ fn capped_by_upper(upper: &str) -> String {
 /// With `refresh_with_edge`, the first read in the last 5 s of an entry renews both tiers. None
 /// comes in only e^(−10) of the cycles, so nearly all reads hit; without it, 1 in 61 would miss.
 #[test]
-fn a_cap_gives_refresh_ahead_an_expiry() {
-    let found = run(&capped_by_upper("ttl = '30s', refresh_with_edge = true"));
-    assert!(found.read("hit_ratio", "rate").value > 0.999);
+fn refresh_ahead_uses_capped_expiry() {
+    let result = run(&capped_by_upper("ttl = '30s', refresh_with_edge = true"));
+    assert!(result.read("hit_ratio", "rate").value > 0.999);
     assert!(try_load(&capped_by_upper("sliding_ttl = '30s'"), "").is_ok());
 
     let error = try_load(&capped_by_upper("refresh_every = '30s'"), "").unwrap_err();

@@ -7,7 +7,8 @@ use rand::RngExt;
 
 use edgelag_base::{Duration, Failure, GarbageCollection, KeyId, Rng, RngStream, Time, Version};
 use edgelag_model::cache::{
-    Action, Cache, Change, Decision, Demand, Fill, Input, Rules, Setup, Snapshot, TierSpec,
+    Cache, CacheAction, CacheChange, CacheDecision, CacheInput, CacheSetup, Fill, LookupMode,
+    ReadResponse, TierRules, TierSpec,
 };
 use edgelag_model::case::Namespace;
 use edgelag_test_support::generator::{Feature, Scenarios};
@@ -22,7 +23,7 @@ struct Walk<'a> {
     rng: Rng,
     now: Time,
     /// The typical time between two inputs, in nanoseconds.
-    pace: u64,
+    max_gap: u64,
     /// The fetches in progress, and when they started.
     fetches: Vec<(u32, Time)>,
     /// When each version reached the cache, by its number.
@@ -30,37 +31,37 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    fn decide(&self, at: Time) -> Decision<u32> {
-        self.cache.decide(KEY, Demand::Any, at)
+    fn decide(&self, at: Time) -> CacheDecision<u32> {
+        self.cache.decide(KEY, LookupMode::Any, at)
     }
 
     /// All decisions from now on, if nothing else happens, and when each takes effect.
-    fn future(&self) -> Vec<(Time, Decision<u32>)> {
-        let mut future = Vec::new();
+    fn future_decisions(&self) -> Vec<(Time, CacheDecision<u32>)> {
+        let mut decisions = Vec::new();
         let mut at = self.now;
         while at != Time::NEVER {
             let decision = self.decide(at);
             assert!(decision.holds_until > at);
-            future.push((at, decision));
+            decisions.push((at, decision));
             at = decision.holds_until;
         }
-        future
+        decisions
     }
 
-    fn apply(&mut self, input: Input<u32>) -> Change {
+    fn apply(&mut self, input: CacheInput<u32>) -> CacheChange {
         self.cache.apply(KEY, input, self.now)
     }
 
     fn step(&mut self) {
-        self.now = self.now + Duration::from_nanos(self.rng.random_range(0..=self.pace));
+        self.now = self.now + Duration::from_nanos(self.rng.random_range(0..=self.max_gap));
         let input = match self.rng.random_range(0..12) {
-            0 => Input::Purged,
-            1 => Input::Evicted,
-            2 => Input::Written {
-                snapshot: self.new_version(self.now),
+            0 => CacheInput::Purged,
+            1 => CacheInput::Evicted,
+            2 => CacheInput::Written {
+                response: self.new_version(self.now),
                 ttl: None,
             },
-            3..7 if !self.fetches.is_empty() => Input::Fetched(self.end_fetch()),
+            3..7 if !self.fetches.is_empty() => CacheInput::Fetched(self.complete_fetch()),
             _ => return self.request(),
         };
         self.apply(input);
@@ -68,44 +69,44 @@ impl Walk<'_> {
 
     fn request(&mut self) {
         let action = self.decide(self.now).action;
-        self.apply(Input::Request);
+        self.apply(CacheInput::Request);
 
         let is_joinable = match action {
-            Action::Serve(_) | Action::Join(_) => return,
-            Action::ServeAndRefresh(_) => true,
-            Action::Fetch { is_joinable } => is_joinable,
+            CacheAction::Serve(_) | CacheAction::Join(_) => return,
+            CacheAction::ServeAndRefresh(_) => true,
+            CacheAction::Fetch { is_joinable } => is_joinable,
         };
         let fetch = self.rng.random();
         self.fetches.push((fetch, self.now));
-        self.apply(Input::FetchStarted {
+        self.apply(CacheInput::FetchStarted {
             joinable: is_joinable.then_some(fetch),
         });
     }
 
-    fn end_fetch(&mut self) -> Fill<u32> {
-        let (fetch, started) = self
+    fn complete_fetch(&mut self) -> Fill<u32> {
+        let (fetch, started_at) = self
             .fetches
             .swap_remove(self.rng.random_range(0..self.fetches.len()));
         let snapshot = if self.rng.random_bool(0.2) {
-            Snapshot::failed(Failure::TimedOut, self.now)
+            ReadResponse::failed(Failure::TimedOut, self.now)
         } else {
-            self.new_version(started)
+            self.new_version(started_at)
         };
         Fill {
             fetch: Some(fetch),
-            snapshot,
-            missing: None,
-            is_awaited: self.rng.random(),
+            response: snapshot,
+            missing_name: None,
+            has_waiters: self.rng.random(),
             ttl: None,
             upstream_expiry: None,
             warm_start: None,
         }
     }
 
-    fn new_version(&mut self, read_at: Time) -> Snapshot {
+    fn new_version(&mut self, read_at: Time) -> ReadResponse {
         let version = Version::new(self.arrivals.len() as u32, self.rng.random_bool(0.3));
         self.arrivals.push(self.now);
-        Snapshot::from_replica(version, read_at)
+        ReadResponse::from_replica(version, read_at)
     }
 }
 
@@ -121,7 +122,7 @@ fn check(property: impl Fn(&mut Walk)) {
     scenarios.check(150, |sample| {
         let case = sample.case();
         let stream = RngStream::for_trial(case.seed, 0);
-        let setup = Setup {
+        let setup = CacheSetup {
             ttl_stream: stream.substream(0),
             timer_stream: stream.substream(1),
             garbage_collection: GarbageCollection::Always,
@@ -131,10 +132,10 @@ fn check(property: impl Fn(&mut Walk)) {
         for options in case.namespaces.iter().flat_map(Namespace::tiers) {
             let mut walk = Walk {
                 options,
-                cache: Cache::new(Arc::new(Rules::new(options)), setup),
+                cache: Cache::new(Arc::new(TierRules::new(options)), setup),
                 rng: stream.rng(),
                 now: Time::ZERO,
-                pace: case.duration.since(Time::ZERO).as_nanos() / 20,
+                max_gap: case.duration.since(Time::ZERO).as_nanos() / 20,
                 fetches: Vec::new(),
                 arrivals: Vec::new(),
             };
@@ -147,12 +148,12 @@ fn check(property: impl Fn(&mut Walk)) {
 }
 
 #[test]
-fn a_decision_is_constant_until_it_ends() {
+fn decision_is_constant_until_expiry() {
     check(|walk| {
-        for (from, decision) in walk.future() {
+        for (from, decision) in walk.future_decisions() {
             let last = decision
                 .holds_until
-                .min(from + Duration::from_nanos(100 * walk.pace))
+                .min(from + Duration::from_nanos(100 * walk.max_gap))
                 .earlier_by(NANOSECOND);
             let between =
                 from + Duration::from_nanos(walk.rng.random_range(0..=last.since(from).as_nanos()));
@@ -163,7 +164,7 @@ fn a_decision_is_constant_until_it_ends() {
 }
 
 #[test]
-fn a_passive_request_changes_nothing() {
+fn passive_request_leaves_cache_unchanged() {
     check(|walk| {
         if walk.decide(walk.now).is_passive {
             let before = format!("{:?}", walk.cache);
@@ -177,18 +178,18 @@ fn a_passive_request_changes_nothing() {
 fn no_entry_outlives_its_declared_lifetime() {
     check(|walk| {
         let lifetimes = walk.options.lifetimes();
-        let age_at = |snapshot: Snapshot, at: Time| {
-            at.since(walk.arrivals[snapshot.version.number() as usize])
+        let age_at = |response: ReadResponse, at: Time| {
+            at.since(walk.arrivals[response.version.number() as usize])
                 .min(Duration::MAX)
         };
         // The declared maximum of a random TTL is only an estimate.
         let tail = lifetimes
             .random_ttl
-            .map_or(Duration::ZERO, |ttl| ttl.rare(1e9) - ttl.longest);
+            .map_or(Duration::ZERO, |ttl| ttl.tail_bound(1e9) - ttl.longest);
 
-        for (_, decision) in walk.future() {
+        for (_, decision) in walk.future_decisions() {
             if let Some(hit) = decision.action.hit() {
-                assert!(age_at(hit.snapshot, decision.holds_until) <= lifetimes.max_served + tail);
+                assert!(age_at(hit.response, decision.holds_until) <= lifetimes.max_served + tail);
             }
             if let Some(expired) = decision.on_error {
                 assert!(

@@ -6,7 +6,7 @@ use edgelag_test_support::caches::FAILING_ORIGIN;
 use edgelag_test_support::lab::{self, TRIALS, agrees_within};
 
 /// Clients in Frankfurt read and write. Errors last for the whole trial.
-fn always_failing(share: f64, namespace: &str, clients: &str) -> String {
+fn flaky_store(error_rate: f64, namespace: &str, clients: &str) -> String {
     format!(
         r#"
         trials = {TRIALS}
@@ -26,7 +26,7 @@ fn always_failing(share: f64, namespace: &str, clients: &str) -> String {
         {clients}
 
         [fault.errors]
-        what.store-errors = {{ namespaces = ["kv"], share = {share:?} }}
+        what.store-errors = {{ namespaces = ["kv"], share = {error_rate:?} }}
         start = "0s"
         for = "60s"
         "#
@@ -39,18 +39,18 @@ const SINGLE: &str = "replicas = ['IAD']\nreplication.single = {}";
 /// makes 25 s × 20/s = 500 requests. A renewal takes 10.05 s, so there are 15 / 10.05 before the
 /// fault, and 2 after it. nginx 1.22 sent 452 in one run, whose entry expired after 7.4 s.
 #[test]
-fn each_read_asks_a_failing_origin_once_the_entry_has_expired() {
-    let found = lab::run(&format!("trials = {TRIALS}\n{FAILING_ORIGIN}"));
+fn every_read_queries_failing_origin_after_expiry() {
+    let result = lab::run(&format!("trials = {TRIALS}\n{FAILING_ORIGIN}"));
 
-    let requests = found.read("origin_requests", "rate");
+    let requests = result.read("origin_requests", "rate");
     agrees_within(0.1, "requests", requests, 503.5 / 60.0, 0.0);
-    assert_eq!(found.availability("read").value, 1.0);
+    assert_eq!(result.availability("read").value, 1.0);
 }
 
 /// A request gets one draw, however many replicas it would ask.
 #[test]
 #[ignore = "slow"]
-fn the_share_of_errors_is_that_of_the_fault_with_every_policy() {
+fn error_rate_matches_fault_under_every_policy() {
     for policy in [
         "primary-backup.primary = 'IAD'",
         "multi-primary = {}",
@@ -58,57 +58,57 @@ fn the_share_of_errors_is_that_of_the_fault_with_every_policy() {
         "consensus.leader = 'IAD'",
     ] {
         let namespace = format!("replicas = ['IAD', 'SIN', 'SJC']\nreplication.{policy}");
-        let found = lab::run(&always_failing(0.3, &namespace, ""));
+        let result = lab::run(&flaky_store(0.3, &namespace, ""));
 
         agrees_within(
             0.05,
             policy,
-            found.read("error_rate", "store_error"),
+            result.read("error_rate", "store_error"),
             0.3,
             0.0,
         );
         agrees_within(
             0.05,
             policy,
-            found.write("error_rate", "store_error"),
+            result.write("error_rate", "store_error"),
             0.3,
             0.0,
         );
-        let requests = found.read("origin_requests", "rate");
+        let requests = result.read("origin_requests", "rate");
         agrees_within(0.05, policy, requests, 10.0, 0.0);
     }
 }
 
 /// With two retries, an operation fails if three draws do, and a read sends 1 + p + p² requests.
 #[test]
-fn retries_draw_anew() {
+fn retries_fail_independently() {
     let retries = "retries = { retries = 2, backoff = '1ms' }";
-    let found = lab::run(&always_failing(0.5, SINGLE, retries));
+    let result = lab::run(&flaky_store(0.5, SINGLE, retries));
 
     agrees_within(
         0.1,
         "errors",
-        found.read("error_rate", "store_error"),
+        result.read("error_rate", "store_error"),
         0.125,
         0.0,
     );
-    let requests = found.read("origin_requests", "rate");
+    let requests = result.read("origin_requests", "rate");
     agrees_within(0.05, "requests", requests, 17.5, 0.0);
 }
 
 /// Only the requests that are under way when the fault ends with the trial succeed.
 #[test]
-fn a_write_that_gets_an_error_does_not_commit() {
-    for execution in [Execution::Direct, Execution::General] {
-        let found = lab::run_by(execution, &always_failing(1.0, SINGLE, ""));
+fn failed_write_does_not_commit() {
+    for execution in [Execution::Partitioned, Execution::Sequential] {
+        let result = lab::run_with_execution(execution, &flaky_store(1.0, SINGLE, ""));
 
-        assert!(found.write("error_rate", "store_error").value > 0.99);
-        let answered = found.each(|tally| tally.all.op(OpKind::Write).latency.count());
+        assert!(result.write("error_rate", "store_error").value > 0.99);
+        let successes = result.per_trial(|counters| counters.all.op(OpKind::Write).latency.count());
         assert!(
-            found
-                .each(|tally| tally.commits)
-                .zip(answered)
-                .all(|(commits, answered)| commits <= answered)
+            result
+                .per_trial(|counters| counters.commits)
+                .zip(successes)
+                .all(|(commits, successes)| commits <= successes)
         );
     }
 }
@@ -117,38 +117,38 @@ fn a_write_that_gets_an_error_does_not_commit() {
 /// probability of an error. So an old value can be read until a fetch succeeds, which happens at
 /// the rate 10/s × 0.5 for each of 10 keys: after 2 s on average. Without errors it takes 1 ms.
 #[test]
-fn observers_see_the_expired_entries_that_errors_expose() {
+fn observers_see_stale_if_error_entries() {
     let cache = "cache.edge = { ttl = '1ms', stale_if_error = '1h' }";
     let namespace = format!("{SINGLE}\n{cache}");
 
-    let found = lab::run(&always_failing(0.5, &namespace, ""));
-    let median = found.read("staleness", "p50").value;
+    let result = lab::run(&flaky_store(0.5, &namespace, ""));
+    let median = result.read("staleness", "p50").value;
     assert!((median - 2.0 * f64::ln(2.0)).abs() < 0.2, "{median}");
 
-    let found = lab::run(&always_failing(0.0, &namespace, ""));
-    assert!(found.read("staleness", "max").value < 0.05);
+    let result = lab::run(&flaky_store(0.0, &namespace, ""));
+    assert!(result.read("staleness", "max").value < 0.05);
 }
 
 /// Probes that fail are not counted, and all others are.
 #[test]
-fn probes_get_errors_as_readers_do() {
+fn probes_fail_like_reads() {
     let probes = "visibility = { writes = 1.0, delays = ['1ms'], from = ['FRA'] }";
-    let found = lab::run(&always_failing(0.4, &format!("{SINGLE}\n{probes}"), ""));
+    let result = lab::run(&flaky_store(0.4, &format!("{SINGLE}\n{probes}"), ""));
 
-    let answered = found.share(|tally| {
-        let probes = tally.all.probes.iter().flatten();
-        (probes.map(|probes| probes.of).sum(), tally.commits)
+    let successes = result.fraction(|counters| {
+        let probes = counters.all.probes.iter().flatten();
+        (probes.map(|probes| probes.of).sum(), counters.commits)
     });
-    agrees_within(0.05, "answered", answered, 0.6, 0.0);
+    agrees_within(0.05, "answered", successes, 0.6, 0.0);
 }
 
 #[test]
-fn settings_without_effect_are_refused() {
-    let refused = |text: String| lab::try_load(&text, "").err().unwrap_or_default();
+fn rejects_ineffective_settings() {
+    let load_error = |text: String| lab::try_load(&text, "").err().unwrap_or_default();
 
-    let error = refused(FAILING_ORIGIN.replace(r#"namespaces = ["kv"]"#, "namespaces = []"));
+    let error = load_error(FAILING_ORIGIN.replace(r#"namespaces = ["kv"]"#, "namespaces = []"));
     assert!(error.contains("`namespaces` is empty"), "{error}");
 
-    let error = refused(format!("{FAILING_ORIGIN}detection_time = '1s'"));
+    let error = load_error(format!("{FAILING_ORIGIN}detection_time = '1s'"));
     assert!(error.contains("`detection_time` has no effect"), "{error}");
 }

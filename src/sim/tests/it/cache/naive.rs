@@ -68,7 +68,7 @@ struct Entry {
     expires: f64,
     last_use: f64,
     /// Whether the value was already overwritten when the cache got it.
-    arrived_old: bool,
+    arrived_stale: bool,
 }
 
 struct Cache {
@@ -89,7 +89,7 @@ impl Cache {
 
 /// Shares of all reads.
 #[derive(Debug)]
-pub(super) struct Shares {
+pub(super) struct ReadFractions {
     pub(super) stale: f64,
     /// Hits of the first cache.
     pub(super) hits: f64,
@@ -98,7 +98,7 @@ pub(super) struct Shares {
 }
 
 /// Asks the first of some caches; the origin has the version `current`.
-fn ask(caches: &mut [Cache], now: f64, current: u64) -> Entry {
+fn read_through(caches: &mut [Cache], now: f64, current: u64) -> Entry {
     let Some(entry) = caches.first().and_then(|cache| cache.servable(now)) else {
         return fetch(caches, now, now, current);
     };
@@ -115,29 +115,29 @@ fn ask(caches: &mut [Cache], now: f64, current: u64) -> Entry {
 
 /// Fills the first of some caches from the others.
 fn fetch(caches: &mut [Cache], now: f64, last_use: f64, current: u64) -> Entry {
-    let Some((cache, behind)) = caches.split_first_mut() else {
+    let Some((cache, upstream)) = caches.split_first_mut() else {
         return Entry {
             version: current,
             expires: f64::INFINITY,
             last_use,
-            arrived_old: false,
+            arrived_stale: false,
         };
     };
 
-    let source = ask(behind, now, current);
+    let source = read_through(upstream, now, current);
     let mut expires = now + cache.rules.ttl;
     if cache.rules.is_capped {
-        let until_idle = behind
+        let idle_timeout = upstream
             .first()
-            .map_or(f64::INFINITY, |it| it.rules.sliding_ttl);
-        expires = expires.min(source.expires).min(now + until_idle);
+            .map_or(f64::INFINITY, |next_tier| next_tier.rules.sliding_ttl);
+        expires = expires.min(source.expires).min(now + idle_timeout);
     }
 
     let entry = Entry {
         version: source.version,
         expires,
         last_use,
-        arrived_old: source.version < current,
+        arrived_stale: source.version < current,
     };
     cache.entry = Some(entry);
     entry
@@ -155,7 +155,11 @@ fn poll_until(caches: &mut [Cache], now: f64, current: u64) {
 }
 
 /// Simulates two million operations. Only the first cache can have a timer.
-pub(super) fn simulate(tiers: &[Rules], reads_per_second: f64, writes_per_second: f64) -> Shares {
+pub(super) fn simulate(
+    tiers: &[Rules],
+    reads_per_second: f64,
+    writes_per_second: f64,
+) -> ReadFractions {
     let mut rng = RngStream::for_trial(1, 0).rng();
     let mut caches = Vec::new();
     for &rules in tiers {
@@ -187,17 +191,17 @@ pub(super) fn simulate(tiers: &[Rules], reads_per_second: f64, writes_per_second
 
         reads += 1;
         hits += u32::from(caches[0].servable(now).is_some());
-        let response = ask(&mut caches, now, current);
+        let response = read_through(&mut caches, now, current);
         let second = caches.get(1).and_then(|cache| cache.servable(now));
-        let second_holds_it = second.is_some_and(|entry| entry.version == response.version);
+        let is_in_second_tier = second.is_some_and(|entry| entry.version == response.version);
         stale += u32::from(response.version < current);
-        stale_by_second += u32::from(response.arrived_old && second_holds_it);
+        stale_by_second += u32::from(response.arrived_stale && is_in_second_tier);
     }
 
-    let share = |count: u32| f64::from(count) / f64::from(reads);
-    Shares {
-        stale: share(stale),
-        hits: share(hits),
-        stale_by_second: share(stale_by_second),
+    let fraction = |count: u32| f64::from(count) / f64::from(reads);
+    ReadFractions {
+        stale: fraction(stale),
+        hits: fraction(hits),
+        stale_by_second: fraction(stale_by_second),
     }
 }

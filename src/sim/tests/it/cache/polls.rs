@@ -5,7 +5,7 @@ use edgelag_test_support::lab;
 
 /// Three servers poll for flags. The measured time of 6,000 s is a multiple of all intervals and of
 /// no phase, so the counts are exact.
-fn flags(replication: &str, more: &str) -> String {
+fn flags_scenario(replication: &str, extra: &str) -> String {
     format!(
         r#"
         trials = 2
@@ -15,7 +15,7 @@ fn flags(replication: &str, more: &str) -> String {
         keys.count = 1
         replicas = ["IAD", "FRA", "SIN", "SJC"]
         replication.{replication}
-        {more}
+        {extra}
         [client.admin]
         at = ["IAD"]
         namespace = "flags"
@@ -25,34 +25,39 @@ fn flags(replication: &str, more: &str) -> String {
     )
 }
 
-fn pulling(interval: &str) -> String {
+fn pull_policy(interval: &str) -> String {
     format!("primary-backup = {{ primary = 'IAD', fan_out.pull = '{interval}' }}")
 }
 
 #[track_caller]
 fn assert_polls(text: &str, expected: f64) {
-    for execution in [Execution::Direct, Execution::General] {
-        let polls = lab::run_by(execution, text).read("polls", "rate").value;
+    for execution in [Execution::Partitioned, Execution::Sequential] {
+        let polls = lab::run_with_execution(execution, text)
+            .read("polls", "rate")
+            .value;
         assert!((polls - expected).abs() < 1e-12, "{polls} for {expected}");
     }
 }
 
 #[test]
 fn each_backup_polls_once_per_interval() {
-    assert_polls(&flags(&pulling("30s"), ""), 0.1);
-    assert_polls(&flags(&pulling("600s"), ""), 0.005);
+    assert_polls(&flags_scenario(&pull_policy("30s"), ""), 0.1);
+    assert_polls(&flags_scenario(&pull_policy("600s"), ""), 0.005);
 }
 
 /// Four replicas ask three others each.
 #[test]
-fn each_primary_polls_each_other_one() {
-    assert_polls(&flags("multi-primary.fan_out.pull = '30s'", ""), 0.4);
+fn each_primary_polls_every_peer() {
+    assert_polls(
+        &flags_scenario("multi-primary.fan_out.pull = '30s'", ""),
+        0.4,
+    );
 }
 
 /// Two outages overlap, and take one of three backups down for 1,500 s: 50 of 600 polls are
 /// missing.
 #[test]
-fn a_backup_that_is_down_does_not_poll() {
+fn down_backup_does_not_poll() {
     let faults = r#"
         [fault.outage]
         what.replica-down.at = "SIN"
@@ -63,25 +68,25 @@ fn a_backup_that_is_down_does_not_poll() {
         start = "1500s"
         for = "1000s"
         "#;
-    assert_polls(&flags(&pulling("30s"), faults), 550.0 / 6000.0);
+    assert_polls(&flags_scenario(&pull_policy("30s"), faults), 550.0 / 6000.0);
 }
 
 #[test]
-fn pushed_writes_are_no_polls() {
-    let pushing = "primary-backup = { primary = 'IAD' }";
-    let rows = lab::rows(&flags(pushing, ""));
+fn push_replication_reports_no_polls() {
+    let push_policy = "primary-backup = { primary = 'IAD' }";
+    let rows = lab::rows(&flags_scenario(push_policy, ""));
     let polls = lab::metric_named("polls");
-    assert!(rows.iter().all(|row| row.measure().name != polls));
+    assert!(rows.iter().all(|row| row.metric_key().name != polls));
 }
 
 /// 0.1 polls per second are 259,200 a month, and no client reads.
 #[test]
-fn a_poll_is_billed_as_a_read_that_no_cache_answered() {
+fn poll_is_billed_as_uncached_read() {
     let price = "price = { reads.each_million = 10, origin_requests.each_million = 100 }";
-    let found = lab::run(&flags(&pulling("30s"), price));
+    let result = lab::run(&flags_scenario(&pull_policy("30s"), price));
 
     for (item, expected) in [("reads", 2.592), ("origin_requests", 25.92)] {
-        let cost = found.metric(item, "cost", "per_month").value;
+        let cost = result.metric(item, "cost", "per_month").value;
         assert!((cost - expected).abs() < 1e-9, "{item}: {cost}");
     }
 }

@@ -9,7 +9,7 @@ use edgelag_test_support::lab::{load, without_events};
 /// With writes, expiring entries, deleted values, and replicas at two of three locations.
 #[test]
 #[ignore = "slow"]
-fn recorded_trials_have_the_same_measurements() {
+fn recording_does_not_change_metrics() {
     let replications = [
         "replicas = [\"FRA\"]\nreplication.single = {}",
         "replicas = [\"FRA\", \"SIN\"]\n\
@@ -47,7 +47,7 @@ fn recorded_trials_have_the_same_measurements() {
 
         let case = &load(&text).cases[0];
         let (recorded, _) = record_trial(case, 0).expect("nothing waits");
-        for execution in [Execution::General, Execution::Direct] {
+        for execution in [Execution::Sequential, Execution::Partitioned] {
             let measured = run_trial(case, 0, execution, 1, &|_| true).expect("nothing waits");
             assert_eq!(measured.fingerprint, recorded.fingerprint, "{capacity}");
             assert!(

@@ -13,7 +13,7 @@ fn two_tiers(edge: &str, upper: &str) -> ScenarioText {
 /// a single edge cache; for n of them, an interval of the timer, or n sliding TTLs.
 #[test]
 #[ignore = "slow"]
-fn the_tier_in_front_can_bound_the_staleness() {
+fn edge_tier_can_bound_staleness() {
     let with_edge = "ttl = 'never', refresh_with_edge = true";
     for (edge, upper, bound) in [
         ("refresh_every = '10s'", with_edge, 10.0),
@@ -27,14 +27,14 @@ fn the_tier_in_front_can_bound_the_staleness() {
         let text = two_tiers(edge, upper).text();
         assert_eq!(load(&text).warnings(), [""; 0], "{edge}; {upper}");
 
-        let longest = run(&text).read("staleness", "max");
-        let is_bounded = longest.value <= bound * 1.01;
-        assert!(is_bounded, "{edge}; {upper}: {longest:?}");
+        let max_staleness = run(&text).read("staleness", "max");
+        let is_bounded = max_staleness.value <= bound * 1.01;
+        assert!(is_bounded, "{edge}; {upper}: {max_staleness:?}");
     }
 }
 
 #[test]
-fn only_an_upper_ttl_that_ends_entries_limits_a_sweep() {
+fn sweep_warns_only_if_upper_ttl_expires_entries() {
     for (upper, is_limiting) in [
         ("ttl = '30s'", true),
         ("ttl = '30s', refresh_every = '1s'", false),

@@ -4,10 +4,10 @@
 use edgelag_model::case::MetricName;
 use edgelag_sim::Execution;
 use edgelag_sim::oracle::Cause;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::caches::twenty_keys;
 use edgelag_test_support::lab::{
-    Finding, agrees, agrees_within, load, rows, run, run_by, try_load,
+    CaseResult, agrees, agrees_within, load, rows, run, run_with_execution, try_load,
 };
 use edgelag_test_support::scenario_text::scenario;
 
@@ -25,25 +25,28 @@ fn in_each_tier(rules: &str) -> [String; 3] {
     ]
 }
 
-pub(super) fn stale(found: &Finding) -> Estimate {
-    found.read("stale_rate", "rate")
+pub(super) fn stale_rate(result: &CaseResult) -> IntervalEstimate {
+    result.read("stale_rate", "rate")
 }
 
 /// The share of all reads that are stale for a cause.
-fn caused_by(found: &Finding, cause: Cause) -> Estimate {
-    let mut points = found.curves.causes.iter();
+fn caused_by(result: &CaseResult, cause: Cause) -> IntervalEstimate {
+    let mut points = result.curves.causes.iter();
     let point = points.find(|point| point.cause == cause);
-    point.expect("the cause occurs").of_reads
+    point.expect("the cause occurs").read_fraction
 }
 
-fn has_cause(found: &Finding, cause: Cause) -> bool {
-    let mut points = found.curves.causes.iter();
-    points.any(|point| point.cause == cause && point.of_reads.value > 0.0)
+fn has_cause(result: &CaseResult, cause: Cause) -> bool {
+    let mut points = result.curves.causes.iter();
+    points.any(|point| point.cause == cause && point.read_fraction.value > 0.0)
 }
 
 /// The longest time for which a value was still read after it had been replaced.
-fn most_overdue_seconds(found: &Finding) -> f64 {
-    let nanos = found.each(|tally| tally.overdue.max()).max().flatten();
+fn max_stale_secs(result: &CaseResult) -> f64 {
+    let nanos = result
+        .per_trial(|counters| counters.overdue.max())
+        .max()
+        .flatten();
     nanos.expect("reads are stale") as f64 / 1e9
 }
 
@@ -53,7 +56,7 @@ fn most_overdue_seconds(found: &Finding) -> f64 {
 /// where a fixed TTL gives 2.2%.
 #[test]
 #[ignore = "slow"]
-fn each_hit_restarts_a_sliding_ttl() {
+fn hit_resets_sliding_ttl() {
     struct Example {
         reads: f64,
         writes: f64,
@@ -87,9 +90,9 @@ fn each_hit_restarts_a_sliding_ttl() {
         let expected = 1.0 - misses / (1.0 - stays_fresh);
 
         for caches in in_each_tier(&format!("sliding_ttl = '{ttl}s'")) {
-            let found = run(&twenty_keys(&caches, reads, writes, seconds).text());
-            agrees_within(0.02, &caches, stale(&found), expected, 0.0);
-            agrees_within(0.02, &caches, found.origin_fraction(), misses, 0.0);
+            let result = run(&twenty_keys(&caches, reads, writes, seconds).text());
+            agrees_within(0.02, &caches, stale_rate(&result), expected, 0.0);
+            agrees_within(0.02, &caches, result.origin_fraction(), misses, 0.0);
         }
     }
 }
@@ -97,15 +100,15 @@ fn each_hit_restarts_a_sliding_ttl() {
 /// Without a TTL, a read misses only if a write has purged the entry since the previous read.
 #[test]
 #[ignore = "slow"]
-fn only_purges_end_entries_without_a_ttl() {
+fn entries_without_ttl_last_until_purged() {
     let reads = 0.5;
     let writes = 0.1;
     for caches in in_each_tier("ttl = 'never', purge = {}") {
-        let found = run(&twenty_keys(&caches, reads, writes, 1_000).text());
+        let result = run(&twenty_keys(&caches, reads, writes, 1_000).text());
         let misses = writes / (reads + writes);
-        agrees_within(0.02, &caches, found.origin_fraction(), misses, 0.0);
-        assert!(!has_cause(&found, Cause::EdgeCache));
-        assert!(stale(&found).value <= 0.0);
+        agrees_within(0.02, &caches, result.origin_fraction(), misses, 0.0);
+        assert!(!has_cause(&result, Cause::EdgeCache));
+        assert!(stale_rate(&result).value <= 0.0);
     }
 }
 
@@ -113,17 +116,23 @@ fn only_purges_end_entries_without_a_ttl() {
 /// share of 1 − (1 − e^(−μH)) / (μH). The first read comes 0.2 s late, which changes less than
 /// 0.1%.
 #[test]
-fn without_ttl_or_purge_a_written_key_stays_stale() {
+fn key_stays_stale_without_ttl_or_purge() {
     let text = twenty_keys("cache.local.ttl = 'never'", 5.0, 0.01, 300).top_level("start = 'cold'");
     let expected = 1.0 - (1.0 - f64::exp(-3.0)) / 3.0;
-    agrees_within(0.06, "stale", stale(&run(&text.text())), expected, 0.001);
+    agrees_within(
+        0.06,
+        "stale",
+        stale_rate(&run(&text.text())),
+        expected,
+        0.001,
+    );
 }
 
 /// The age of an entry is uniform between 0 and the interval P, so a share of 1 − (1 − e^(−μP)) /
 /// (μP) of the reads is stale. Each cache polls each key once in P, however often it is read.
 #[test]
 #[ignore = "slow"]
-fn a_timer_refreshes_all_entries() {
+fn timer_refreshes_all_entries() {
     for (interval, processes) in [(30.0, 1.0), (5.0, 3.0)] {
         let writes = 0.05;
         let expected = 1.0 - (1.0 - f64::exp(-writes * interval)) / (writes * interval);
@@ -131,14 +140,11 @@ fn a_timer_refreshes_all_entries() {
 
         let rules = format!("refresh_every = '{interval}s', sub_caches = {processes}");
         for caches in in_each_tier(&rules) {
-            let found = run(&twenty_keys(&caches, 0.5, writes, 900).text());
-            agrees_within(0.03, &caches, stale(&found), expected, 0.0);
+            let result = run(&twenty_keys(&caches, 0.5, writes, 900).text());
+            agrees_within(0.03, &caches, stale_rate(&result), expected, 0.0);
             for metric in ["polls", "origin_requests"] {
-                let counted = found.read(metric, "rate").value;
-                assert!(
-                    (counted - polls).abs() < 1e-9,
-                    "{caches}: {counted} {metric}"
-                );
+                let actual = result.read(metric, "rate").value;
+                assert!((actual - polls).abs() < 1e-9, "{caches}: {actual} {metric}");
             }
         }
     }
@@ -147,7 +153,7 @@ fn a_timer_refreshes_all_entries() {
 /// 20 keys are polled every 10 s: 2 requests a second, or 5.26 million in a month of 730 hours. The
 /// 100 reads a second never leave the application.
 #[test]
-fn polls_of_local_caches_are_billed_and_their_hits_are_not() {
+fn local_cache_bills_polls_but_not_hits() {
     let caches = "cache.local.refresh_every = '10s', price.reads.each_million = 1";
     let rows = rows(&twenty_keys(caches, 5.0, 0.01, 100).text());
     let mut costs = rows.iter().filter(|row| row.metric() == MetricName::Cost);
@@ -173,7 +179,7 @@ fn capped(ttl: f64) -> Rules {
 /// percentage points, which is the slack.
 #[test]
 #[ignore = "slow"]
-fn combined_rules_agree_with_a_naive_simulation() {
+fn combined_rules_match_reference_model() {
     let refreshed_on_read = Rules {
         stale_while_revalidate: 100.0,
         ..Rules::ttl(10.0)
@@ -195,25 +201,25 @@ fn combined_rules_agree_with_a_naive_simulation() {
         vec![polled, Rules::ttl(10.0)],
     ] {
         let expected = naive::simulate(&tiers, 0.5, 0.05);
-        for caches in setups(&tiers) {
-            let found = run(&twenty_keys(&caches, 0.5, 0.05, 600).text());
-            agrees_within(0.05, &caches, stale(&found), expected.stale, 0.002);
+        for caches in tier_configs(&tiers) {
+            let result = run(&twenty_keys(&caches, 0.5, 0.05, 600).text());
+            agrees_within(0.05, &caches, stale_rate(&result), expected.stale, 0.002);
             let first_tier = caches.split(['.', ' ']).nth(1).unwrap();
-            let hits = found.metric(first_tier, "hit_ratio", "rate");
+            let hits = result.metric(first_tier, "hit_ratio", "rate");
             agrees_within(0.02, &caches, hits, expected.hits, 0.002);
         }
     }
 }
 
 /// All ways to give some rules, in their order, to tiers.
-fn setups(tiers: &[Rules]) -> Vec<String> {
+fn tier_configs(tiers: &[Rules]) -> Vec<String> {
     let names: &[&[&str]] = match tiers.len() {
         1 => &[&["local"], &["edge"]],
         2 => &[&["local", "edge"], &["local", "upper"], &["edge", "upper"]],
         _ => &[&["local", "edge", "upper"]],
     };
 
-    let mut setups = Vec::new();
+    let mut configs = Vec::new();
     for names in names {
         let mut tables = Vec::new();
         for (&name, rules) in names.iter().zip(tiers) {
@@ -224,13 +230,13 @@ fn setups(tiers: &[Rules]) -> Vec<String> {
             };
             tables.push(format!("cache.{name} = {{ {}{location} }}", rules.text()));
         }
-        setups.push(tables.join(", "));
+        configs.push(tables.join(", "));
     }
 
-    setups
+    configs
 }
 
-fn run_node_and_resolver(ttl_capped: bool) -> Finding {
+fn run_node_and_resolver(ttl_capped: bool) -> CaseResult {
     let node = format!("cache.edge = {{ ttl = '5s', ttl_capped = {ttl_capped} }}");
     let resolver = "cache.upper = { ttl = '30s', at = ['origin'] }";
     run(&twenty_keys(&format!("{node}, {resolver}"), 5.0, 0.2, 120).text())
@@ -240,10 +246,10 @@ fn run_node_and_resolver(ttl_capped: bool) -> Finding {
 /// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0% hits. No value is served
 /// later than 30 s after it was fetched; without the cap, it could be 35 s.
 #[test]
-fn a_capped_ttl_ends_with_the_entry_upstream() {
+fn capped_entry_expires_with_upstream_entry() {
     let with_cap = run_node_and_resolver(true);
-    let oldest = most_overdue_seconds(&with_cap);
-    assert!((29.0..=30.03).contains(&oldest), "{oldest}");
+    let max_staleness = max_stale_secs(&with_cap);
+    assert!((29.0..=30.03).contains(&max_staleness), "{max_staleness}");
     agrees(
         "hits",
         with_cap.metric("edge", "hit_ratio", "rate"),
@@ -251,14 +257,14 @@ fn a_capped_ttl_ends_with_the_entry_upstream() {
     );
 
     let without_cap = run_node_and_resolver(false);
-    assert!(most_overdue_seconds(&without_cap) > 30.5);
+    assert!(max_stale_secs(&without_cap) > 30.5);
 }
 
 /// The first cache is purged, and refills from a second that keeps the old value for up to 60 s.
 /// After that, only the first holds it. With an hour's TTL, that is about 95% of the stale reads.
 #[test]
 #[ignore = "slow"]
-fn the_cause_leaves_a_cache_whose_entry_has_expired() {
+fn cause_moves_downstream_after_upstream_expiry() {
     for (ttl, writes, seconds) in [(3_600.0, 1.0 / 1_200.0, 21_600), (90.0, 0.02, 3_000)] {
         let purged = Rules {
             is_purged: true,
@@ -272,12 +278,12 @@ fn the_cause_leaves_a_cache_whose_entry_has_expired() {
             (Cause::LocalCache, Cause::UpperCache),
             (Cause::EdgeCache, Cause::UpperCache),
         ];
-        for (caches, (first, second)) in setups(&tiers).iter().zip(causes) {
-            let found = run(&twenty_keys(caches, 0.1, writes, seconds).text());
+        for (caches, (first, second)) in tier_configs(&tiers).iter().zip(causes) {
+            let result = run(&twenty_keys(caches, 0.1, writes, seconds).text());
             let by_first = expected.stale - expected.stale_by_second;
             let by_second = expected.stale_by_second;
-            agrees_within(0.2, caches, caused_by(&found, first), by_first, 0.002);
-            agrees_within(0.05, caches, caused_by(&found, second), by_second, 0.0002);
+            agrees_within(0.2, caches, caused_by(&result, first), by_first, 0.002);
+            agrees_within(0.05, caches, caused_by(&result, second), by_second, 0.0002);
         }
     }
 }
@@ -286,7 +292,7 @@ fn the_cause_leaves_a_cache_whose_entry_has_expired() {
 /// is old only within 2 s of a write, a share of 1 − e^(−2μ) of the time, so it cannot be the cause
 /// of more reads. After a purge, all stale reads return a value that the backup had held too long.
 #[test]
-fn the_cause_leaves_a_replica_that_has_caught_up() {
+fn cause_moves_to_cache_after_replica_catches_up() {
     let writes = 0.01;
     let text = scenario()
         .times("0s", "600s")
@@ -301,20 +307,20 @@ fn the_cause_leaves_a_replica_that_has_caught_up() {
         .writers("origin", &format!("{}/s", 20.0 * writes))
         .text();
 
-    for execution in [Execution::General, Execution::Direct] {
-        let found = run_by(execution, &text);
-        let while_behind = 1.0 - f64::exp(-2.0 * writes);
-        let by_replica = caused_by(&found, Cause::ReplicaBehind).value;
+    for execution in [Execution::Sequential, Execution::Partitioned] {
+        let result = run_with_execution(execution, &text);
+        let lagging_fraction = 1.0 - f64::exp(-2.0 * writes);
+        let by_replica = caused_by(&result, Cause::ReplicaBehind).value;
         assert!(
-            (0.5..1.1).contains(&(by_replica / while_behind)),
+            (0.5..1.1).contains(&(by_replica / lagging_fraction)),
             "{by_replica}"
         );
-        assert!(caused_by(&found, Cause::EdgeCache).value > 10.0 * by_replica);
+        assert!(caused_by(&result, Cause::EdgeCache).value > 10.0 * by_replica);
     }
 }
 
 /// Runs one tier of caches, through which some clients also write.
-fn run_tier_with_editors(tier: &str, rules: &str) -> Finding {
+fn run_tier_with_editors(tier: &str, rules: &str) -> CaseResult {
     let text = twenty_keys(&format!("cache.{tier} = {{ {rules} }}"), 1.0, 0.1, 50)
         .top_level("start = 'cold'")
         .network("rtt.constant = '200ms'")
@@ -325,7 +331,7 @@ fn run_tier_with_editors(tier: &str, rules: &str) -> Finding {
 
 /// Without servers and faults, a local cache and an edge cache differ only in their names.
 #[test]
-fn a_local_cache_alone_behaves_as_an_edge_cache() {
+fn lone_local_cache_matches_edge_cache() {
     for rules in [
         "ttl = '10s', refresh_ahead = '3s', write_through = 1",
         "ttl = '2s', stale_while_revalidate = '5s', sub_caches = 3",
@@ -335,17 +341,21 @@ fn a_local_cache_alone_behaves_as_an_edge_cache() {
         let local = run_tier_with_editors("local", rules);
         let edge = run_tier_with_editors("edge", rules);
 
-        let local_lookups: Vec<_> = local.each(|tally| tally.all.first).collect();
-        let edge_lookups: Vec<_> = edge.each(|tally| tally.all.first).collect();
+        let local_lookups: Vec<_> = local.per_trial(|counters| counters.all.first).collect();
+        let edge_lookups: Vec<_> = edge.per_trial(|counters| counters.all.first).collect();
         assert_eq!(local_lookups, edge_lookups, "{rules}");
 
-        let local_fetches: Vec<_> = local.each(|tally| tally.all.origin_requests).collect();
-        let edge_fetches: Vec<_> = edge.each(|tally| tally.all.origin_requests).collect();
+        let local_fetches: Vec<_> = local
+            .per_trial(|counters| counters.all.origin_requests)
+            .collect();
+        let edge_fetches: Vec<_> = edge
+            .per_trial(|counters| counters.all.origin_requests)
+            .collect();
         assert_eq!(local_fetches, edge_fetches, "{rules}");
 
         assert_eq!(
-            stale(&local).value.to_bits(),
-            stale(&edge).value.to_bits(),
+            stale_rate(&local).value.to_bits(),
+            stale_rate(&edge).value.to_bits(),
             "{rules}"
         );
     }
@@ -355,22 +365,22 @@ fn a_local_cache_alone_behaves_as_an_edge_cache() {
 /// must not revive the entry. A read hits only if it follows another within 1.2 s at most: less
 /// than 1 − e^(−0.012) of them do.
 #[test]
-fn polls_do_not_keep_an_idle_entry_alive() {
+fn polls_do_not_keep_idle_entry_alive() {
     let caches = "cache.local = { sliding_ttl = '1s', refresh_every = '100ms' }";
     let text = twenty_keys(caches, 0.01, 0.001, 500).network("rtt.constant = '200ms'");
-    let found = run(&text.text());
+    let result = run(&text.text());
 
-    let hits = found.read("hit_ratio", "rate").value;
+    let hits = result.read("hit_ratio", "rate").value;
     assert!(hits < 0.02, "{hits}");
     // Each of 0.2 reads a second causes at most five polls, one after the other.
-    let polls = found.read("polls", "rate").value;
+    let polls = result.read("polls", "rate").value;
     assert!((0.5..1.1).contains(&polls), "{polls}");
 }
 
 /// Timers and caps bound how long reads are stale, also after the last writes of a trial. Neither
 /// the maximum nor a warning may say otherwise.
 #[test]
-fn timers_and_caps_bound_the_staleness() {
+fn timers_and_caps_bound_staleness() {
     for (caches, bound) in [
         ("cache.local.refresh_every = '10s'", 10.0),
         (
@@ -386,17 +396,20 @@ fn timers_and_caps_bound_the_staleness() {
         let warnings = load(&text.text()).warnings();
         assert!(warnings.is_empty(), "{caches}: {warnings:?}");
 
-        let longest = run(&text.text()).read("staleness", "max");
-        assert!(longest.value <= bound * 1.01, "{caches}: {longest:?}");
-        let (_, derived) = longest.interval.unwrap();
-        assert!(derived <= bound * 1.01, "{caches}: {longest:?}");
+        let max_staleness = run(&text.text()).read("staleness", "max");
+        assert!(
+            max_staleness.value <= bound * 1.01,
+            "{caches}: {max_staleness:?}"
+        );
+        let (_, upper_bound) = max_staleness.interval.unwrap();
+        assert!(upper_bound <= bound * 1.01, "{caches}: {max_staleness:?}");
     }
 }
 
 /// Values of writes, and values that are fetched while the upper tier is down, come from no entry
 /// that could cap them. They must not stay for ever.
 #[test]
-fn a_cap_also_ends_values_that_bypass_the_next_tier() {
+fn cap_applies_to_values_that_bypass_next_tier() {
     let local = "cache.local = { ttl = 'never', ttl_capped = true, write_through = 1 }";
     let caches = format!("{local}, cache.upper = {{ ttl = '2s', at = ['middle'] }}");
     let down = "what.site-down.at = 'middle', start = '10s', for = '10s', detection_time = '0s'";
@@ -405,21 +418,21 @@ fn a_cap_also_ends_values_that_bypass_the_next_tier() {
         .clients("editors", "app", "arrivals.poisson = '1/s', mix.write = 1")
         .top_level("locations.own.middle = {}")
         .table("fault.down", down);
-    let seconds = most_overdue_seconds(&run(&text.text()));
+    let seconds = max_stale_secs(&run(&text.text()));
     assert!((1.9..=2.01).contains(&seconds), "{seconds}");
 }
 
 /// A tier whose entries never expire caps nothing, even if a timer keeps them fresh.
 #[test]
-fn a_cap_by_a_tier_without_a_ttl_is_no_bound() {
+fn cap_without_upstream_ttl_is_unbounded() {
     let caches =
         "cache = { local = { ttl = 'never', ttl_capped = true }, edge.refresh_every = '2s' }";
-    let found = run(&twenty_keys(caches, 2.0, 0.1, 60).text());
-    assert!(found.read("staleness", "max").is_lower_bound());
+    let result = run(&twenty_keys(caches, 2.0, 0.1, 60).text());
+    assert!(result.read("staleness", "max").is_lower_bound());
 }
 
 #[test]
-fn rules_without_sense_are_refused() {
+fn rejects_invalid_rules() {
     for (caches, message) in [
         ("cache.local.sub_caches = 2", "missing key `ttl`"),
         (

@@ -1,10 +1,10 @@
 //! Caches of limited capacity in whole scenarios.
 
-use edgelag_experiment::{self as experiment, CaseTrials, Row};
+use edgelag_experiment::{self as experiment, CaseTrials, SummaryRow};
 use edgelag_model::cache::EvictionSpec;
 use edgelag_model::case::MetricName;
 use edgelag_sim::Execution;
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 use edgelag_test_support::generator::part::{all, fields, one_of, set};
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::lab::{self, all_rows, load, metric_named};
@@ -12,25 +12,25 @@ use edgelag_test_support::lab::{self, all_rows, load, metric_named};
 /// The results of a scenario, and what identifies the course of each trial.
 #[derive(PartialEq)]
 struct Run {
-    rows: Vec<Row>,
+    rows: Vec<SummaryRow>,
     fingerprints: Vec<u64>,
     events: Vec<u64>,
 }
 
 fn run(text: &str) -> Run {
     let scenario = load(text);
-    let outcomes: Vec<CaseTrials> =
-        experiment::run(&scenario.cases, 2, Execution::General, &|_| true).expect("it applies");
+    let results: Vec<CaseTrials> =
+        experiment::run(&scenario.cases, 2, Execution::Sequential, &|_| true).expect("it applies");
 
-    let trials = &outcomes[0].trials;
+    let trials = &results[0].trials;
     Run {
-        rows: all_rows(&outcomes),
+        rows: all_rows(&results),
         fingerprints: trials.iter().map(|trial| trial.fingerprint).collect(),
         events: trials.iter().map(|trial| trial.events).collect(),
     }
 }
 
-const OF_CAPACITY: [&str; 4] = [
+const CAPACITY_METRICS: [&str; 4] = [
     "byte_hit_ratio",
     "evictions",
     "cache_entries",
@@ -40,7 +40,7 @@ const OF_CAPACITY: [&str; 4] = [
 /// A bounded cache that is never full gives the same results as an unbounded one, under any policy.
 #[test]
 #[ignore = "slow"]
-fn a_capacity_that_holds_everything_is_none() {
+fn oversized_cache_matches_unbounded_cache() {
     let evictions = EvictionSpec::ALL
         .map(EvictionSpec::name)
         .map(|policy| fields(&format!("capacity.eviction = '{policy}'")));
@@ -55,7 +55,7 @@ fn a_capacity_that_holds_everything_is_none() {
         .with(set("client.users.at", "edges"))
         .replace("site.all", site);
 
-    let mut limited = 0;
+    let mut bounded_runs = 0;
     scenarios.check(60, |sample| {
         let mut bounded = run(&sample.text());
         let rows = &mut bounded.rows;
@@ -68,19 +68,19 @@ fn a_capacity_that_holds_everything_is_none() {
             .iter()
             .any(|row| row.metric() == MetricName::CacheEntries)
         {
-            limited += 1;
+            bounded_runs += 1;
         }
 
-        rows.retain(|row| !OF_CAPACITY.contains(&row.metric().name()));
+        rows.retain(|row| !CAPACITY_METRICS.contains(&row.metric().name()));
         let unbounded = run(&sample.without("site").text());
         assert!(bounded == unbounded, "the capacity changes the results");
     });
-    assert!(limited > 20, "{limited}");
+    assert!(bounded_runs > 20, "{bounded_runs}");
 }
 
 /// A capacity of 0 is how a scenario says that one location has no cache.
 #[test]
-fn a_location_without_capacity_has_no_hits() {
+fn zero_capacity_location_has_no_hits() {
     let text = r#"
         trials = 2
         duration = "20s"
@@ -104,8 +104,10 @@ fn a_location_without_capacity_has_no_hits() {
             let cache = format!("capacity = {{ {limit}, eviction = '{policy}' }}");
             let rows = run(&format!("{text}{cache}")).rows;
             let hit_ratio = |city| {
-                let mut at_location = rows.iter().filter(|it| it.scope().location() == Some(city));
-                let row = at_location.find(|it| it.metric() == MetricName::HitRatio);
+                let mut city_rows = rows
+                    .iter()
+                    .filter(|row| row.scope().location() == Some(city));
+                let row = city_rows.find(|row| row.metric() == MetricName::HitRatio);
                 row.expect("the city has reads").estimate.value
             };
 
@@ -155,7 +157,7 @@ const SHARED: &str = r#"
 "#;
 
 /// The bytes that all namespaces hold in one cache.
-fn cached_bytes(trial: &Observations, tier: usize, location: usize) -> u128 {
+fn cached_bytes(trial: &TrialResult, tier: usize, location: usize) -> u128 {
     let mut bytes = 0;
     for namespace in &trial.namespaces {
         if let Some(cache) = namespace.bounded_caches[tier].get(location) {
@@ -168,20 +170,22 @@ fn cached_bytes(trial: &Observations, tier: usize, location: usize) -> u128 {
 /// Together they never exceed the shared capacity, and leave less than one object of it unused.
 #[test]
 #[ignore = "slow"]
-fn namespaces_share_the_capacity_of_a_location() {
+fn namespaces_share_location_capacity() {
     for policy in EvictionSpec::ALL.map(EvictionSpec::name) {
         let scenario = load(&SHARED.replace("POLICY", policy));
-        let outcomes = lab::outcomes(&scenario);
-        for trial in &outcomes[0].trials {
+        let results = lab::run_cases(&scenario);
+        for trial in &results[0].trials {
             for (tier, locations) in [(0, 3), (1, 1)] {
-                let full: Vec<u128> = (0..outcomes[0].case.locations.len())
+                let usage: Vec<u128> = (0..results[0].case.locations.len())
                     .map(|location| cached_bytes(trial, tier, location))
                     .filter(|&bytes| bytes > 0)
                     .collect();
-                assert_eq!(full.len(), locations, "{policy}");
+                assert_eq!(usage.len(), locations, "{policy}");
                 assert!(
-                    full.iter().all(|&bytes| (10_000..=40_000).contains(&bytes)),
-                    "{policy}: {full:?}"
+                    usage
+                        .iter()
+                        .all(|&bytes| (10_000..=40_000).contains(&bytes)),
+                    "{policy}: {usage:?}"
                 );
             }
 
@@ -197,7 +201,7 @@ fn namespaces_share_the_capacity_of_a_location() {
 /// If each value is larger than the cache, nothing is stored, and every request that is not
 /// coalesced is fetched.
 #[test]
-fn a_cache_smaller_than_any_object_stays_empty() {
+fn cache_smaller_than_any_value_stays_empty() {
     let rows = run(TINY_CACHE).rows;
     for metric in ["hit_ratio", "byte_hit_ratio", "cache_entries"] {
         let row = rows.iter().find(|row| row.metric() == metric_named(metric));

@@ -4,28 +4,31 @@ use indoc::{formatdoc, indoc};
 
 use edgelag_base::Time;
 use edgelag_test_support::lab::{
-    self, Finding, TRIALS, agrees, agrees_within, load, standard_error,
+    self, CaseResult, TRIALS, agrees, agrees_within, load, standard_error,
 };
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-fn run(text: &ScenarioText) -> Finding {
+fn run(text: &ScenarioText) -> CaseResult {
     lab::run(&text.text())
 }
 
 /// The share of stale reads in the first sixtieth of the duration.
-fn stale_at_first(found: &Finding) -> f64 {
+fn initial_stale_rate(result: &CaseResult) -> f64 {
     let mut stale = 0;
     let mut reads = 0;
-    for slice in found.each(|tally| tally.all.timeline[0].stale) {
-        stale += slice.hits;
-        reads += slice.of;
+    for bin in result.per_trial(|counters| counters.all.timeline[0].stale) {
+        stale += bin.hits;
+        reads += bin.of;
     }
     stale as f64 / reads as f64
 }
 
 /// Mean number of requests to the replicas per trial.
-fn fetched(found: &Finding) -> f64 {
-    found.each(|tally| tally.all.origin_requests).sum::<u64>() as f64 / f64::from(TRIALS)
+fn mean_fetches(result: &CaseResult) -> f64 {
+    result
+        .per_trial(|counters| counters.all.origin_requests)
+        .sum::<u64>() as f64
+        / f64::from(TRIALS)
 }
 
 /// Two edges share an upper cache. Both tiers have a TTL of 60 s. Each edge has 400 reads a second
@@ -51,16 +54,22 @@ fn two_tiers_start_with_independent_ages() {
         .clients("w", "IAD", "arrivals.poisson = '0.4/s', mix.write = 1")
         .clients("r", "CDG NRT", "arrivals.poisson = '400/s'");
 
-    let found = run(&text);
-    agrees_within(0.05, "stale", found.read("stale_rate", "rate"), 0.0760, 0.0);
-    let first = stale_at_first(&found);
+    let result = run(&text);
+    agrees_within(
+        0.05,
+        "stale",
+        result.read("stale_rate", "rate"),
+        0.0760,
+        0.0,
+    );
+    let initial_rate = initial_stale_rate(&result);
     assert!(
-        (first - 0.0760).abs() < 0.004,
-        "{first} in the first second"
+        (initial_rate - 0.0760).abs() < 0.004,
+        "{initial_rate} in the first second"
     );
     agrees(
         "edge hits",
-        found.metric("edge", "hit_ratio", "rate"),
+        result.metric("edge", "hit_ratio", "rate"),
         120.0 / 121.0,
     );
 }
@@ -89,8 +98,8 @@ fn refresh_ahead_starts_in_steady_state() {
     let text = reads_and_writes("10/s", "IAD", "single = {}")
         .times("0s", "61s")
         .with("cache.edge = { ttl = '60s', refresh_ahead = '30s' }");
-    let found = run(&text);
-    let misses = 1.0 - found.read("hit_ratio", "rate").value;
+    let result = run(&text);
+    let misses = 1.0 - result.read("hit_ratio", "rate").value;
     let expected = (-3.0f64).exp() / 4.0;
     assert!(
         (misses / expected - 1.0).abs() < 0.1,
@@ -103,9 +112,9 @@ fn refresh_ahead_starts_in_steady_state() {
 #[test]
 fn replica_lag_starts_in_steady_state() {
     let backup = "primary-backup = { primary = 'IAD', fan_out.pull = '60s' }";
-    let found = run(&reads_and_writes("50/s", "IAD FRA", backup).times("0s", "60s"));
+    let result = run(&reads_and_writes("50/s", "IAD FRA", backup).times("0s", "60s"));
     let expected = 1.0 - (1.0 - (-3.0f64).exp()) / 3.0;
-    let stale = found.read("stale_rate", "rate");
+    let stale = result.read("stale_rate", "rate");
     agrees_within(0.05, "stale", stale, expected, 0.0);
 }
 
@@ -113,23 +122,23 @@ fn replica_lag_starts_in_steady_state() {
 /// first sixtieth of 600 s alone. This time is much shorter than the longer TTLs.
 #[test]
 #[ignore = "slow"]
-fn closed_forms_hold_from_the_start() {
+fn closed_forms_hold_from_start() {
     let read_rate = 0.5;
     let write_rate = 0.05;
     for ttl in [1, 5, 20, 60, 300] {
-        let found = run(&one_tier(ttl).times("0s", "600s"));
+        let result = run(&one_tier(ttl).times("0s", "600s"));
         let ttl = f64::from(ttl);
         let reads_per_cycle = 1.0 + read_rate * ttl;
 
-        let hits = found.share(|tally| {
-            let edge = tally.all.timeline[0].cached;
+        let hits = result.fraction(|counters| {
+            let edge = counters.all.timeline[0].cached;
             (edge.hits, edge.of)
         });
         let expected = read_rate * ttl / reads_per_cycle;
         agrees_within(0.1, &format!("hits, {ttl} s"), hits, expected, 0.0);
 
-        let stale = found.share(|tally| {
-            let stale = tally.all.timeline[0].stale;
+        let stale = result.fraction(|counters| {
+            let stale = counters.all.timeline[0].stale;
             (stale.hits, stale.of)
         });
         let stale_time = ttl - (1.0 - (-write_rate * ttl).exp()) / write_rate;
@@ -162,38 +171,41 @@ fn bounded_caches_start_full() {
 
 /// In an empty cache the first read of each key misses.
 #[test]
-fn a_cold_start_has_empty_caches() {
-    let found = run(&one_tier(300).top_level("start = 'cold'").times("0s", "1s"));
+fn cold_start_has_empty_caches() {
+    let result = run(&one_tier(300).top_level("start = 'cold'").times("0s", "1s"));
     // 50 reads of 100 keys include 100 (1 − exp(−1/2)) = 39.3 different ones, each of which misses
     // once.
-    let fetched = fetched(&found);
+    let fetches = mean_fetches(&result);
     assert!(
-        (fetched - 39.3).abs() < 4.0 * 39.3_f64.sqrt() / f64::from(TRIALS).sqrt(),
-        "{fetched}"
+        (fetches - 39.3).abs() < 4.0 * 39.3_f64.sqrt() / f64::from(TRIALS).sqrt(),
+        "{fetches}"
     );
 }
 
 /// A restart empties the caches of an edge 10 s after the start of a stationary trial. In the next
 /// 10 s each of 100 keys, read 5 times on average, misses once.
 #[test]
-fn a_restart_by_a_fault_leaves_caches_empty() {
+fn restart_empties_caches() {
     let restart = "what.site-down = { at = 'FRA', caches_only = true }, start = '10s', for = '1ms'";
     let text = one_tier(3_600)
         .times("10s", "20s")
         .table("fault.restart", restart);
-    let after = fetched(&run(&text));
+    let fetches = mean_fetches(&run(&text));
     // 100 (1 − exp(−5)) = 99.3
-    assert!((after - 99.3).abs() < 2.0, "{after} keys were fetched anew");
+    assert!(
+        (fetches - 99.3).abs() < 2.0,
+        "{fetches} keys were fetched anew"
+    );
 }
 
 /// The seconds by which a trial starts before its measurement, with these lines for the clients and
 /// these fields for the edge caches. The TTL is 60 s.
-fn settling_time(clients: &str, cache: &str, more: &str) -> f64 {
+fn settling_time(clients: &str, capacity: &str, extra: &str) -> f64 {
     let text = formatdoc! {"
         duration = '100s'
         locations.edges = ['FRA', 'SIN']
         network.rtt.constant = '20ms'
-        site.edge = {{ at = 'edges', capacity = {{ {cache} }} }}
+        site.edge = {{ at = 'edges', capacity = {{ {capacity} }} }}
         [namespace.kv]
         keys = {{ count = 5_000, size = '100B' }}
         replicas = ['IAD']
@@ -204,17 +216,17 @@ fn settling_time(clients: &str, cache: &str, more: &str) -> f64 {
         per_location = true
         namespace = 'kv'
         {clients}
-        {more}
+        {extra}
     "};
-    let begins = load(&text).cases[0].namespaces[0].begins;
-    Time::ZERO.since(begins).as_secs_f64()
+    let starts_at = load(&text).cases[0].namespaces[0].starts_at;
+    Time::ZERO.since(starts_at).as_secs_f64()
 }
 
 /// The time in which a cache is replaced is estimated from mean sizes, nominal rates and the
 /// popularity of the namespace. Where these do not describe the reads, trials must still start one
 /// TTL early.
 #[test]
-fn only_plain_reads_through_lru_caches_start_later() {
+fn only_simple_lru_workloads_shorten_settling_time() {
     let poisson = "arrivals.poisson = '200/s'";
     let small = "entries = 100";
     let large = indoc! {"
@@ -230,7 +242,7 @@ fn only_plain_reads_through_lru_caches_start_later() {
         arrivals.poisson = '0.05/s'"};
 
     assert!(settling_time(poisson, small, "") < 5.0);
-    for (clients, cache, more) in [
+    for (clients, capacity, extra) in [
         (poisson, "bytes = '2MB'", large),
         (poisson, small, "keys.at_home = 0.99"),
         (poisson, small, "mix = { read = 99, write = 1 }"),
@@ -238,8 +250,8 @@ fn only_plain_reads_through_lru_caches_start_later() {
         ("arrivals.closed={clients=2,think='1ms'}", small, ""),
     ] {
         assert!(
-            settling_time(clients, cache, more) > 60.0,
-            "{clients} {cache} {more}"
+            settling_time(clients, capacity, extra) > 60.0,
+            "{clients} {capacity} {extra}"
         );
     }
 }

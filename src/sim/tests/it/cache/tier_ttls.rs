@@ -8,7 +8,8 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 const TEXT: &str = r#"extends = "cards/workers-kv.toml"
 namespace.kv.cache.edge.refresh_ahead = '1s'
 "#;
-const BOTH: &str = r#"keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]"#;
+const BOTH_TTL_KEYS: &str =
+    r#"keys = ["namespace.kv.cache.edge.ttl", "namespace.kv.cache.upper.ttl"]"#;
 
 fn with_sweep(entry: &str) -> Scenario {
     load(&format!("{TEXT}sweep = {{ {entry} }}\n"))
@@ -24,7 +25,7 @@ fn ttls(case: &Case) -> [f64; 2] {
     ]
 }
 
-fn warns_of_the_upper_tier(scenario: &Scenario) -> bool {
+fn has_upper_ttl_warning(scenario: &Scenario) -> bool {
     scenario
         .warnings()
         .iter()
@@ -32,17 +33,17 @@ fn warns_of_the_upper_tier(scenario: &Scenario) -> bool {
 }
 
 #[test]
-fn a_sweep_can_set_several_keys_to_the_same_value() {
+fn sweep_sets_multiple_keys_jointly() {
     for values in [
         "['30s', '60s', '90s']",
         "{ from = '30s', to = '90s', steps = 3 }",
     ] {
         let scenario = with_sweep(&format!(
-            "ttl = {{ {BOTH}, values = {values} }}, seed = [1, 2]"
+            "ttl = {{ {BOTH_TTL_KEYS}, values = {values} }}, seed = [1, 2]"
         ));
         assert_eq!(scenario.axes.len(), 2);
         assert_eq!(scenario.axes[0].numbers.len(), 3);
-        assert!(!warns_of_the_upper_tier(&scenario));
+        assert!(!has_upper_ttl_warning(&scenario));
 
         let labels: Vec<&String> = scenario.cases.iter().map(|case| &case.label).collect();
         assert_eq!(
@@ -54,22 +55,22 @@ fn a_sweep_can_set_several_keys_to_the_same_value() {
         }
 
         // A case can be run again by its own settings.
-        let again = scenario
+        let reloaded = scenario
             .single_case(0)
             .load_with(&[], &|_| Err("no files".to_owned()))
             .unwrap();
-        assert_eq!(ttls(&again), [30.0, 30.0]);
+        assert_eq!(ttls(&reloaded), [30.0, 30.0]);
     }
 }
 
 /// A shorter TTL of the edge has little effect, because that of the upper tier stays at 60 s.
 #[test]
-fn a_sweep_of_the_edge_alone_is_warned_of() {
+fn edge_only_sweep_warns() {
     let shorter = with_sweep("'namespace.kv.cache.edge.ttl' = ['30s', '60s']");
-    assert!(warns_of_the_upper_tier(&shorter));
+    assert!(has_upper_ttl_warning(&shorter));
 
     let longer = with_sweep("'namespace.kv.cache.edge.ttl' = ['60s', '90s']");
-    assert!(!warns_of_the_upper_tier(&longer));
+    assert!(!has_upper_ttl_warning(&longer));
 }
 
 #[test]
@@ -92,7 +93,7 @@ fn joint_keys_must_be_names() {
 /// user has set, not into the preset. With the limits of the service, such a TTL is not allowed
 /// instead.
 #[test]
-fn a_short_ttl_is_reported_where_the_user_set_it() {
+fn short_ttl_error_points_at_user_override() {
     let extended = "extends = \"cards/workers-kv.toml\"\nnamespace.kv.limits = 'off'\n";
     for (text, line) in [
         (

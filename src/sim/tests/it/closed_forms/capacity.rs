@@ -5,7 +5,7 @@
 //! Hierarchical Web caching systems, JSAC 20(7), 2002).
 
 use edgelag_sim::Execution;
-use edgelag_test_support::lab::{Finding, agrees, agrees_but_for, run, run_by};
+use edgelag_test_support::lab::{CaseResult, agrees, agrees_with_slack, run, run_with_execution};
 
 use super::edge_and_origin;
 
@@ -22,24 +22,24 @@ fn scenario(keys: u32, exponent: f64, entries: u32, eviction: &str) -> String {
 }
 
 /// Each miss stores one entry and evicts another, so the eviction rate equals the fetch rate.
-fn agrees_with(found: &Finding, hits: f64) {
-    found.assert_reads("hit_ratio", "rate", hits);
-    found.assert_reads("byte_hit_ratio", "rate", hits);
-    agrees("misses", found.origin_fraction(), 1.0 - hits);
+fn assert_hit_ratio(result: &CaseResult, hit_ratio: f64) {
+    result.assert_reads("hit_ratio", "rate", hit_ratio);
+    result.assert_reads("byte_hit_ratio", "rate", hit_ratio);
+    agrees("misses", result.origin_fraction(), 1.0 - hit_ratio);
     agrees(
         "evictions",
-        found.metric("*", "evictions", "rate"),
-        20.0 * (1.0 - hits),
+        result.metric("*", "evictions", "rate"),
+        20.0 * (1.0 - hit_ratio),
     );
 }
 
 /// The cache holds 3 of 8 keys.
 #[test]
 #[ignore = "slow"]
-fn caches_of_three_keys_match_exact_hit_ratios() {
-    agrees_with(&run(&scenario(8, 1.0, 3, "lru")), 0.535_615_335_901_961);
-    agrees_with(
-        &run_by(Execution::General, &scenario(8, 1.0, 3, "fifo")),
+fn caching_3_of_8_keys_matches_exact_hit_ratios() {
+    assert_hit_ratio(&run(&scenario(8, 1.0, 3, "lru")), 0.535_615_335_901_961);
+    assert_hit_ratio(
+        &run_with_execution(Execution::Sequential, &scenario(8, 1.0, 3, "fifo")),
         0.508_958_086_229_269_9,
     );
 }
@@ -47,13 +47,13 @@ fn caches_of_three_keys_match_exact_hit_ratios() {
 /// The cache holds 4 of 10 keys.
 #[test]
 #[ignore = "slow"]
-fn caches_of_four_keys_match_exact_hit_ratios() {
-    agrees_with(
-        &run_by(Execution::General, &scenario(10, 0.8, 4, "lru")),
+fn caching_4_of_10_keys_matches_exact_hit_ratios() {
+    assert_hit_ratio(
+        &run_with_execution(Execution::Sequential, &scenario(10, 0.8, 4, "lru")),
         0.520_602_416_893_305_9,
     );
     let fifo = run(&scenario(10, 0.8, 4, "fifo"));
-    agrees_with(&fifo, 0.496_875_636_273_996);
+    assert_hit_ratio(&fifo, 0.496_875_636_273_996);
     // The cache fills quickly.
     assert_eq!(fifo.metric("*", "cache_entries", "mean").value, 4.0);
 }
@@ -63,7 +63,7 @@ fn caches_of_four_keys_match_exact_hit_ratios() {
 #[ignore = "slow"]
 fn large_caches_match_known_hit_ratios() {
     let lru = run(&scenario(10_000, 0.8, 500, "lru"));
-    agrees_but_for(
+    agrees_with_slack(
         "Che",
         lru.read("hit_ratio", "rate"),
         0.331_186_233_742_238_16,

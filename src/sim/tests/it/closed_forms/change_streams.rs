@@ -12,7 +12,7 @@ use edgelag_test_support::lab::{
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 /// Ten keys, each written 0.2 times and read 5 times per second. Writes go to `db`, reads to `kv`.
-fn fed(source: &str, more: &str) -> String {
+fn stream_scenario(source: &str, extra: &str) -> String {
     formatdoc! {"
         trials = 20
         warmup = '100s'
@@ -41,7 +41,7 @@ fn fed(source: &str, more: &str) -> String {
         at = 'a'
         namespace = 'kv'
         arrivals.poisson = '50/s'
-        {more}"}
+        {extra}"}
 }
 
 const WRITES: f64 = 0.2;
@@ -56,25 +56,28 @@ fn assert_stale(text: &str, expected: f64) {
 
 /// With a lag L, a read is stale if a write has committed within the last L: 1 − exp(−λL).
 #[test]
-fn reads_miss_the_writes_of_the_lag() {
-    let text = fed("namespace = 'db', lag.constant = '1s'", "");
+fn reads_miss_writes_within_lag() {
+    let text = stream_scenario("namespace = 'db', lag.constant = '1s'", "");
     assert_stale(&text, 1.0 - (-WRITES).exp());
 }
 
 /// Changes that are sent every B leave at most B after their commit. A read misses those since the
 /// last time, which was uniformly up to B ago: 1 − (1 − exp(−λB)) / (λB).
 #[test]
-fn reads_miss_what_the_stream_has_collected() {
-    let mean = WRITES * 4.0;
-    let expected = 1.0 - (1.0 - (-mean).exp()) / mean;
-    assert_stale(&fed("namespace = 'db', batch = '4s'", ""), expected);
+fn reads_miss_unflushed_batch() {
+    let writes_per_batch = WRITES * 4.0;
+    let expected = 1.0 - (1.0 - (-writes_per_batch).exp()) / writes_per_batch;
+    assert_stale(
+        &stream_scenario("namespace = 'db', batch = '4s'", ""),
+        expected,
+    );
 }
 
 /// A cache with TTL T answers rT of 1 + rT reads, uniformly up to T after its fetch. So a read at
 /// age s misses the writes of the last L + s.
 #[test]
-fn a_cache_adds_its_age_to_the_lag() {
-    let text = fed(
+fn cache_age_adds_to_lag() {
+    let text = stream_scenario(
         "namespace = 'db', lag.constant = '1s'",
         "[namespace.kv.cache.edge]\nttl = '5s'\n",
     );
@@ -89,7 +92,7 @@ fn a_cache_adds_its_age_to_the_lag() {
 /// The lags of a chain add up. Reads are checked against the first commit.
 #[test]
 #[ignore = "slow"]
-fn lags_add_up_along_a_chain() {
+fn chained_lags_add_up() {
     let between = indoc! {"
         [namespace.between]
         keys.count = 10
@@ -97,7 +100,7 @@ fn lags_add_up_along_a_chain() {
         replication.single = {}
         source = { namespace = 'db', lag.constant = '2s' }
     "};
-    let text = fed("namespace = 'between', lag.constant = '1s'", between);
+    let text = stream_scenario("namespace = 'between', lag.constant = '1s'", between);
     assert_stale(&text, 1.0 - (-WRITES * 3.0).exp());
 }
 
@@ -105,15 +108,18 @@ fn lags_add_up_along_a_chain() {
 /// read misses the writes since the pause began: at s with probability 1 − exp(−λs).
 #[test]
 #[ignore = "slow"]
-fn changes_wait_while_the_stream_is_paused() {
+fn paused_stream_delays_changes() {
     let pause = indoc! {"
         [fault.consumer]
         what.changes-paused.namespaces = ['kv']
         start = '200s'
         for = '100s'
     "};
-    let missed = 100.0 - (1.0 - (-WRITES * 100.0).exp()) / WRITES;
-    assert_stale(&fed("namespace = 'db'", pause), missed / 400.0);
+    let stale_secs = 100.0 - (1.0 - (-WRITES * 100.0).exp()) / WRITES;
+    assert_stale(
+        &stream_scenario("namespace = 'db'", pause),
+        stale_secs / 400.0,
+    );
 }
 
 /// Changes with an exponential lag of mean 1/λ overtake one another. The newest write of a key was
@@ -123,19 +129,19 @@ fn changes_wait_while_the_stream_is_paused() {
 /// to 1, which is 1/e.
 #[test]
 #[ignore = "slow"]
-fn changes_that_overtake_others_do_more_harm_if_they_overwrite_them() {
+fn out_of_order_overwrites_raise_stale_rate() {
     let source = "namespace = 'db', lag.exponential.mean = '5s', unordered = true";
-    assert_stale(&fed(source, ""), 0.5);
+    assert_stale(&stream_scenario(source, ""), 0.5);
 
     let overwriting = format!("{source}, overwrites = true");
-    assert_stale(&fed(&overwriting, ""), 1.0 - (-1.0_f64).exp());
+    assert_stale(&stream_scenario(&overwriting, ""), 1.0 - (-1.0_f64).exp());
 }
 
 /// Both namespaces replay columns of one file, which name the keys in different orders. x is
 /// written at 10 s for 5 s, and y at 20 s. The change of x arrives at 11 s, with the time at which
 /// its value expires.
 #[test]
-fn changes_of_a_trace_reach_the_same_keys_and_expire() {
+fn replayed_changes_preserve_key_and_expiry() {
     let rows = indoc! {"
         time,location,op,key,expires,then,reads,also
         10,a,set,x,5,10.5,get,y
@@ -172,8 +178,8 @@ fn changes_of_a_trace_reach_the_same_keys_and_expire() {
     let reads = history
         .records
         .iter()
-        .filter(|record| !record.writes())
-        .map(|read| (read.behind(), read.version().is_absent()));
+        .filter(|record| !record.is_write())
+        .map(|read| (read.versions_behind(), read.version().is_absent()));
 
     assert_eq!(
         reads.collect::<Vec<_>>(),
@@ -183,8 +189,8 @@ fn changes_of_a_trace_reach_the_same_keys_and_expire() {
 
 /// The cause says which part of the way was late: the stream, or the cache behind it.
 #[test]
-fn causes_tell_the_stream_from_the_cache() {
-    let text = fed(
+fn causes_distinguish_stream_from_cache() {
+    let text = stream_scenario(
         "namespace = 'db', lag.constant = '3s'",
         "[namespace.kv.cache.edge]\nttl = '3s'\n",
     );
@@ -210,10 +216,10 @@ fn causes_tell_the_stream_from_the_cache() {
 /// nothing is sent after the end of the trial.
 #[test]
 #[ignore = "slow"]
-fn changes_above_the_quota_make_room_for_newer_ones() {
+fn newer_changes_supersede_throttled_changes() {
     let quota = "[namespace.kv.quota]\nwrites_per_key = '1/s'\n";
-    let text = fed("namespace = 'db'", quota).replace("'2/s'", "'20/s'");
-    let commits: Vec<u64> = run(&text).each(|tally| tally.commits).collect();
+    let text = stream_scenario("namespace = 'db'", quota).replace("'2/s'", "'20/s'");
+    let commits: Vec<u64> = run(&text).per_trial(|counters| counters.commits).collect();
     assert!(
         commits
             .iter()
@@ -225,7 +231,7 @@ fn changes_above_the_quota_make_room_for_newer_ones() {
 #[test]
 fn sources_must_fit() {
     let mut messages = Transcript::default();
-    for (source, more) in [
+    for (source, extra) in [
         ("namespace = 'kv'", ""),
         ("namespace = 'dbs'", ""),
         ("namespace = 'db'", "mix.write = 1"),
@@ -238,16 +244,17 @@ fn sources_must_fit() {
                 for = '1s'"},
         ),
     ] {
-        let error = try_load(&fed(source, more), "").expect_err("it does not fit");
-        messages.add(format!("{source}\n{more}"), error);
+        let error = try_load(&stream_scenario(source, extra), "").expect_err("it does not fit");
+        messages.add(format!("{source}\n{extra}"), error);
     }
 
     messages.assert_eq(stored("closed_forms/change_streams/sources_must_fit"));
 }
 
 #[test]
-fn a_source_must_have_the_same_keys() {
-    let other_keys = fed("namespace = 'db'", "").replacen("count = 10", "count = 11", 1);
+fn rejects_source_with_different_key_count() {
+    let other_keys =
+        stream_scenario("namespace = 'db'", "").replacen("count = 10", "count = 11", 1);
     let error = try_load(&other_keys, "").expect_err("the keys differ");
     assert_text(
         &error,

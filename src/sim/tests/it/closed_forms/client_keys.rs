@@ -4,12 +4,12 @@
 //! times per second in total and written twice; T = 10.
 
 use edgelag_sim::Execution;
-use edgelag_test_support::lab::{agrees_within, run, run_by};
+use edgelag_test_support::lab::{agrees_within, run, run_with_execution};
 
 use super::edge_and_origin;
 
 /// The scenario with these additional fields of the writers.
-fn text(duration: &str, writers: &str) -> String {
+fn base_scenario(duration: &str, writers: &str) -> String {
     edge_and_origin(duration, "ttl = '10s'")
         .keys("count = 50, popularity.zipf = 1.0")
         .readers("edge", "20/s")
@@ -25,52 +25,55 @@ fn text(duration: &str, writers: &str) -> String {
 /// write all keys equally often.
 #[test]
 #[ignore = "slow"]
-fn written_keys_have_their_own_popularity() {
-    for (writers, expected) in [("", SAME), (", keys.popularity = 'uniform'", UNIFORM)] {
-        let found = run(&text("4000s", writers));
+fn writers_override_key_popularity() {
+    for (writers, expected) in [
+        ("", INHERITED_STALE_RATE),
+        (", keys.popularity = 'uniform'", UNIFORM_STALE_RATE),
+    ] {
+        let result = run(&base_scenario("4000s", writers));
         agrees_within(
             0.02,
             writers,
-            found.read("stale_rate", "rate"),
+            result.read("stale_rate", "rate"),
             expected,
             0.0,
         );
     }
 }
 
-const SAME: f64 = 0.353_358_746_356_614_4;
-const UNIFORM: f64 = 0.146_582_570_653_403_13;
+const INHERITED_STALE_RATE: f64 = 0.353_358_746_356_614_4;
+const UNIFORM_STALE_RATE: f64 = 0.146_582_570_653_403_13;
 
 /// The mean of Σ p f(20p, 2q) over all assignments of the popularities q to the keys: Σ Σ p f(20p,
 /// 2q)/50. Each trial draws one of them.
 #[test]
-fn shuffled_keys_have_a_random_order() {
-    let found = run(&text("3000s", ", write_keys.shuffled = true"));
+fn shuffling_permutes_key_popularity() {
+    let result = run(&base_scenario("3000s", ", write_keys.shuffled = true"));
     agrees_within(
         0.3,
         "shuffled",
-        found.read("stale_rate", "rate"),
-        SHUFFLED,
+        result.read("stale_rate", "rate"),
+        SHUFFLED_STALE_RATE,
         0.0,
     );
 }
 
-const SHUFFLED: f64 = 0.117_322_607_230_008_19;
+const SHUFFLED_STALE_RATE: f64 = 0.117_322_607_230_008_19;
 
 /// Readers with the popularities of `ttl::a_zipf_catalog` in a namespace of equally popular keys
 /// have its hit ratio, also from the start of a trial on.
 #[test]
-fn read_keys_have_their_own_popularity() {
+fn readers_override_key_popularity() {
     for shuffled in ["", ", keys.shuffled = true"] {
         let readers = format!("arrivals.poisson = '100/s', keys.popularity.zipf = 0.9{shuffled}");
         let text = edge_and_origin("300s", "ttl = '10s'")
             .keys("count = 1000")
             .clients("readers", "edge", &readers);
-        let found = run(&text.text().replace("warmup = '1000s'", ""));
+        let result = run(&text.text().replace("warmup = '1000s'", ""));
         agrees_within(
             0.01,
             shuffled,
-            found.read("hit_ratio", "rate"),
+            result.read("hit_ratio", "rate"),
             0.671_678_009_441_932_9,
             0.0,
         );
@@ -84,39 +87,43 @@ fn read_keys_have_their_own_popularity() {
 /// 0.02) = 0.0156 if both locations read all keys equally.
 #[test]
 #[ignore = "slow"]
-fn users_read_mostly_their_own_keys() {
+fn reads_favor_home_keys() {
     let users = "arrivals.poisson = '20/s', keys.at_home = '90%'";
     let text = edge_and_origin("2000s", "ttl = '10s'")
         .keys("count = 1000")
         .clients("users", "edge far", users)
         .writers("origin", "20/s");
-    for execution in BOTH {
-        let found = run_by(execution, &text.text());
+    for execution in EXECUTIONS {
+        let result = run_with_execution(execution, &text.text());
         agrees_within(
             0.05,
             "at home",
-            found.read("stale_rate", "rate"),
-            AT_HOME,
+            result.read("stale_rate", "rate"),
+            AT_HOME_STALE_RATE,
             0.0,
         );
     }
 }
 
-const BOTH: [Execution; 2] = [Execution::General, Execution::Direct];
-const AT_HOME: f64 = 0.024_591_099_522_670_076;
+const EXECUTIONS: [Execution; 2] = [Execution::Sequential, Execution::Partitioned];
+const AT_HOME_STALE_RATE: f64 = 0.024_591_099_522_670_076;
 
 /// If users read and write only at home, and writes fill the cache there, no read is stale. If all
 /// locations use all keys, reads miss the writes of the other location.
 #[test]
-fn users_who_stay_at_home_see_their_own_writes() {
-    let stale = |keys: &str| {
+fn home_only_access_is_never_stale() {
+    let stale_rates = |keys: &str| {
         let users = format!("arrivals.poisson = '20/s', mix = {{ read = 9, write = 1 }}{keys}");
         let text = edge_and_origin("1300s", "ttl = '10s', write_through = 1")
             .trials(4)
             .keys("count = 20");
         let text = text.clients("users", "edge far", &users).text();
-        BOTH.map(|execution| run_by(execution, &text).read("stale_rate", "rate").value)
+        EXECUTIONS.map(|execution| {
+            run_with_execution(execution, &text)
+                .read("stale_rate", "rate")
+                .value
+        })
     };
-    assert_eq!(stale(", keys.at_home = 1"), [0.0; 2]);
-    assert!(stale("").iter().all(|&share| share > 0.1));
+    assert_eq!(stale_rates(", keys.at_home = 1"), [0.0; 2]);
+    assert!(stale_rates("").iter().all(|&rate| rate > 0.1));
 }

@@ -4,17 +4,17 @@ use rand::RngExt;
 
 use edgelag_base::{Duration, LocationIx, RngStream, Time};
 use edgelag_model::conflicts::{Clocks, ConflictsSpec};
-use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, agrees, run};
+use edgelag_stats::IntervalEstimate;
+use edgelag_test_support::lab::{CaseResult, agrees, run};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 use super::blind_updates;
 
 /// 1 − exp(−LD) for L = 2 updates per second that take D = 0.3 s from read to commit.
-const CLASH: f64 = 0.451_188_363_905_973_6;
+const CONFLICT_PROBABILITY: f64 = 0.451_188_363_905_973_6;
 
 /// Clients update one counter by get, change and put. Each update takes 0.3 s from read to commit.
-fn counter(duration: &str, arrivals: &str) -> ScenarioText {
+fn counter_scenario(duration: &str, arrivals: &str) -> ScenarioText {
     scenario()
         .seed(8)
         .times("100s", duration)
@@ -28,8 +28,8 @@ fn counter(duration: &str, arrivals: &str) -> ScenarioText {
 }
 
 /// The share of the increments that the counter has in the end.
-fn kept_updates(found: &Finding) -> Estimate {
-    found.share(|tally| tally.updates_kept.as_fraction())
+fn kept_updates(result: &CaseResult) -> IntervalEstimate {
+    result.fraction(|counters| counters.updates_kept.as_fraction())
 }
 
 /// Many clients update one counter by get, change and put. Each update takes D = 0.3 from read to
@@ -37,13 +37,17 @@ fn kept_updates(found: &Finding) -> Estimate {
 /// with probability 1 − exp(−LD), and 1/(1 + LD) of the increments are kept.
 #[test]
 #[ignore = "slow"]
-fn concurrent_updates_are_lost_in_an_open_loop() {
-    let found = run(&counter("100000s", "poisson = '2/s'").text());
-    let overwritten =
-        found.share(|tally| (tally.all.updates.overwritten, tally.all.updates.committed));
-    agrees("blind", blind_updates(&found), CLASH);
-    agrees("overwritten", overwritten, CLASH);
-    agrees("kept", kept_updates(&found), 0.625);
+fn open_loop_loses_concurrent_updates() {
+    let result = run(&counter_scenario("100000s", "poisson = '2/s'").text());
+    let overwritten = result.fraction(|counters| {
+        (
+            counters.all.updates.overwritten,
+            counters.all.updates.committed,
+        )
+    });
+    agrees("blind", blind_updates(&result), CONFLICT_PROBABILITY);
+    agrees("overwritten", overwritten, CONFLICT_PROBABILITY);
+    agrees("kept", kept_updates(&result), 0.625);
 }
 
 /// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part
@@ -51,7 +55,7 @@ fn concurrent_updates_are_lost_in_an_open_loop() {
 #[test]
 #[ignore = "slow"]
 fn updates_are_lost_while_clients_think() {
-    let found = run(r#"
+    let result = run(r#"
         seed = 8
         trials = 20
         warmup = "100s"
@@ -72,12 +76,12 @@ fn updates_are_lost_while_clients_think() {
         timeout = "100ms"
         "#);
 
-    agrees("blind", blind_updates(&found), CLASH);
-    agrees("kept", kept_updates(&found), 0.625);
+    agrees("blind", blind_updates(&result), CONFLICT_PROBABILITY);
+    agrees("kept", kept_updates(&result), 0.625);
 
-    let latency = found.metric("update", "latency", "p99").value;
+    let latency = result.metric("update", "latency", "p99").value;
     assert!((latency / 0.001 - 1.0).abs() < 0.002, "{latency}");
-    assert_eq!(found.availability("update").value, 1.0);
+    assert_eq!(result.availability("update").value, 1.0);
 }
 
 /// Two clients update one counter in closed loops. Each thinks for 0.5 on average (λ = 2) and takes
@@ -85,22 +89,23 @@ fn updates_are_lost_while_clients_think() {
 /// λD).
 #[test]
 #[ignore = "slow"]
-fn concurrent_updates_are_lost_in_a_closed_loop() {
-    let found = run(&counter("60000s", "closed = { clients = 2, think = '500ms' }").text());
-    agrees("blind", blind_updates(&found), 0.375);
+fn closed_loop_loses_concurrent_updates() {
+    let result =
+        run(&counter_scenario("60000s", "closed = { clients = 2, think = '500ms' }").text());
+    agrees("blind", blind_updates(&result), 0.375);
 }
 
 /// Compares the share of pairs in which the later of two writes at different nodes has the earlier
 /// timestamp. Each pair has its own clock offsets.
 #[track_caller]
-fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected: f64) {
+fn assert_inversion_rate(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected: f64) {
     const PAIRS: u32 = 400_000;
     let spec: ConflictsSpec =
         toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
     let duration = Time::ZERO + Duration::from_secs(10);
     let [here, there] = [LocationIx(0), LocationIx(1)];
 
-    let mut lost = 0;
+    let mut inversions = 0;
     for pair in 0..PAIRS {
         let rng_stream = RngStream::for_trial(9, 0).substream(pair.into());
         let offsets = [rng_stream.named("a"), rng_stream.named("b")].into_iter();
@@ -109,16 +114,17 @@ fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected
 
         let first = Time::ZERO + Duration::from_secs(5);
         let second = first + Duration::from_nanos(gap_nanos(rng_stream));
-        lost += u32::from(clocks.stamp(here, here, first) > clocks.stamp(there, there, second));
+        inversions +=
+            u32::from(clocks.stamp(here, here, first) > clocks.stamp(there, there, second));
     }
 
     // A share of independent pairs. Timestamps are rounded to microseconds, which has little
     // effect.
-    let found = f64::from(lost) / f64::from(PAIRS);
-    let error = (expected * (1.0 - expected) / f64::from(PAIRS)).sqrt();
+    let actual = f64::from(inversions) / f64::from(PAIRS);
+    let std_error = (expected * (1.0 - expected) / f64::from(PAIRS)).sqrt();
     assert!(
-        (found - expected).abs() < 4.0 * error,
-        "{found} for {expected}"
+        (actual - expected).abs() < 4.0 * std_error,
+        "{actual} for {expected}"
     );
 }
 
@@ -126,14 +132,14 @@ fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected
 /// up to ε = 8 ms. Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2.
 #[test]
 #[ignore = "slow"]
-fn a_later_write_may_have_an_earlier_timestamp() {
+fn clock_skew_inverts_timestamps() {
     let exponential =
         |rng_stream: RngStream| (-20e6 * (1.0 - rng_stream.rng().random::<f64>()).ln()) as u64;
     let fixed = |_| 10_000_000;
 
-    assert_later_loses("{ normal = '5ms' }", fixed, 0.078_649_603_525_142_58);
-    assert_later_loses("{ uniform = '8ms' }", fixed, 0.070_312_5);
-    assert_later_loses("{ normal = '5ms' }", exponential, 0.114_826_726_134_501_57);
+    assert_inversion_rate("{ normal = '5ms' }", fixed, 0.078_649_603_525_142_58);
+    assert_inversion_rate("{ uniform = '8ms' }", fixed, 0.070_312_5);
+    assert_inversion_rate("{ normal = '5ms' }", exponential, 0.114_826_726_134_501_57);
 }
 
 fn superseded_writes(rule: &str, rtt: &str) -> u64 {
@@ -148,15 +154,17 @@ fn superseded_writes(rule: &str, rtt: &str) -> u64 {
             "a b c",
             "arrivals.poisson = '3/s', mix = { read = 1, write = 1 }",
         );
-    let found = run(&text.text());
-    found.each(|tally| tally.superseded.hits).sum::<u64>()
+    let result = run(&text.text());
+    result
+        .per_trial(|counters| counters.superseded.hits)
+        .sum::<u64>()
 }
 
 /// Ten writes of one key per second at all locations, with clock offsets of up to 50 ms. With
 /// physical clocks some writes are superseded when issued. Hybrid clocks continue from the
 /// timestamps they have received, so no write is superseded by one that its node had seen.
 #[test]
-fn hybrid_clocks_put_a_write_after_what_it_has_seen() {
+fn hybrid_clocks_preserve_causal_order() {
     assert!(superseded_writes("clock", "0s") > 0);
     assert_eq!(superseded_writes("hybrid-clock", "0s"), 0);
     assert!(superseded_writes("hybrid-clock", "100ms") > 0);

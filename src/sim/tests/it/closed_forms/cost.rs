@@ -9,16 +9,16 @@ use super::edge_and_origin;
 /// · 2,592,000 in a month of 30 days. At 1,000 USD per million after the first 10,000, this costs
 /// 31.806 USD.
 #[test]
-fn the_cost_of_misses_matches_the_closed_form() {
+fn miss_cost_matches_closed_form() {
     let text = edge_and_origin("201000s", "ttl = '60s'")
         .with("price.origin_requests = { each_million = 1_000, included = 10_000 }")
         .readers("edge", "0.5/s")
         .writers("origin", "0/s");
-    let found = run(&text.text());
+    let result = run(&text.text());
     for op in ["*", "origin_requests"] {
         agrees(
             "cost",
-            found.metric(op, "cost", "per_month"),
+            result.metric(op, "cost", "per_month"),
             0.016_129_032_258_064_516 * 2_592.0 - 10.0,
         );
     }
@@ -28,7 +28,7 @@ fn the_cost_of_misses_matches_the_closed_form() {
 /// mean 10 ms, and a share of 1 − e^(−2) arrives within the timeout. Nothing else is billed.
 #[test]
 #[ignore = "slow"]
-fn only_answers_with_values_have_bytes() {
+fn only_delivered_values_count_as_origin_bytes() {
     let text = scenario()
         .seed(4)
         .times("0s", "2000s")
@@ -38,7 +38,7 @@ fn only_answers_with_values_have_bytes() {
         .with("timeout = '20ms'")
         .clients("users", "here", "arrivals.poisson = '100/s'");
 
-    let found = run(&text.text());
-    found.assert_reads("origin_requests", "rate", 100.0);
-    found.assert_reads("origin_bytes", "rate", 50_000.0 * (1.0 - (-2.0f64).exp()));
+    let result = run(&text.text());
+    result.assert_reads("origin_requests", "rate", 100.0);
+    result.assert_reads("origin_bytes", "rate", 50_000.0 * (1.0 - (-2.0f64).exp()));
 }

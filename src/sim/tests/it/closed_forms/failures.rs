@@ -3,7 +3,7 @@
 use edgelag_experiment::{self as experiment, Status};
 use edgelag_sim::Execution;
 use edgelag_test_support::lab::{
-    RESOLUTION, agrees, agrees_in_resolution, agrees_within, load, millis, run,
+    RESOLUTION, agrees, agrees_within, agrees_within_resolution, load, millis, run,
 };
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
@@ -13,26 +13,27 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 /// (entry E5).
 #[test]
 #[ignore = "slow"]
-fn requests_time_out_and_are_retried() {
-    assert_retries(
-        &random_responses("1s", "2001s")
+fn request_timeout_triggers_retries() {
+    assert_retry_metrics(
+        &exponential_responses("1s", "2001s")
             .with("timeout = '20ms'")
-            .clients("users", "here", RETRYING),
+            .clients("users", "here", RETRYING_CLIENT),
     );
 }
 
 /// The same if the client itself times out while its request continues.
 #[test]
 #[ignore = "slow"]
-fn clients_time_out_and_retry() {
-    let users = format!("{RETRYING}, timeout = '20ms'");
-    assert_retries(&random_responses("1s", "2001s").clients("users", "here", &users));
+fn client_timeout_triggers_retries() {
+    let users = format!("{RETRYING_CLIENT}, timeout = '20ms'");
+    assert_retry_metrics(&exponential_responses("1s", "2001s").clients("users", "here", &users));
 }
 
-const RETRYING: &str = "arrivals.poisson = '100/s', retries = { retries = 2, backoff = '0s' }";
+const RETRYING_CLIENT: &str =
+    "arrivals.poisson = '100/s', retries = { retries = 2, backoff = '0s' }";
 
 /// The responses of a single replica take an exponential time with mean 10 ms.
-fn random_responses(warmup: &str, duration: &str) -> ScenarioText {
+fn exponential_responses(warmup: &str, duration: &str) -> ScenarioText {
     scenario()
         .seed(4)
         .times(warmup, duration)
@@ -41,18 +42,18 @@ fn random_responses(warmup: &str, duration: &str) -> ScenarioText {
         .replicas("here", "quorum = { r = 1, w = 1 }")
 }
 
-fn assert_retries(text: &ScenarioText) {
-    let found = run(&text.text());
-    found.assert_reads("error_rate", "timed_out", 0.002_478_752_176_666_359);
+fn assert_retry_metrics(text: &ScenarioText) {
+    let result = run(&text.text());
+    result.assert_reads("error_rate", "timed_out", 0.002_478_752_176_666_359);
     agrees(
         "availability",
-        found.availability("read"),
+        result.availability("read"),
         1.0 - 0.002_478_752_176_666_359,
     );
-    found.assert_reads("retries", "mean", 0.153_650_922_125_347);
-    agrees_in_resolution(
+    result.assert_reads("retries", "mean", 0.153_650_922_125_347);
+    agrees_within_resolution(
         "latency",
-        millis(found.read("latency", "mean")),
+        millis(result.read("latency", "mean")),
         9.850_905_300_589_325,
     );
 }
@@ -60,8 +61,8 @@ fn assert_retries(text: &ScenarioText) {
 /// Responses take 10 ms on average, so none of 1,000 operations is repeated after 250 ms. This only
 /// shows that the share is below 1 − 0.05^(1/1000) = 0.3%.
 #[test]
-fn retries_that_never_occurred_have_an_upper_bound() {
-    let text = random_responses("0s", "50s")
+fn zero_observed_retries_yield_upper_bound() {
+    let text = exponential_responses("0s", "50s")
         .trials(2)
         .clients(
             "users",
@@ -71,19 +72,19 @@ fn retries_that_never_occurred_have_an_upper_bound() {
         .top_level("require = ['retries < 1%', 'retries < 0.1%']");
 
     let scenario = load(&text.text());
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-    let thresholds = experiment::Results::new(&outcomes)
+    let trials = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true).unwrap();
+    let checks = experiment::ExperimentResults::new(&trials)
         .assessments
         .remove(0)
         .checks;
-    let retries = thresholds[0].value.as_ref().unwrap().estimate;
+    let retries = checks[0].value.as_ref().unwrap().estimate;
     assert_eq!(retries.value, 0.0);
     assert_eq!(retries.n, 1000);
 
     let (_, bound) = retries.interval.unwrap();
     assert!((bound - (1.0 - 0.05f64.powf(1e-3))).abs() < 1e-9, "{bound}");
-    assert_eq!(Status::Pass, thresholds[0].status);
-    assert_eq!(Status::Inconclusive, thresholds[1].status);
+    assert_eq!(Status::Pass, checks[0].status);
+    assert_eq!(Status::Inconclusive, checks[1].status);
 }
 
 /// The quota allows one write per key and second. For Poisson writes with rate μ = 2, each accepted
@@ -91,23 +92,27 @@ fn retries_that_never_occurred_have_an_upper_bound() {
 /// in 1 + μ writes is accepted.
 #[test]
 #[ignore = "slow"]
-fn a_quota_accepts_one_write_per_key_and_second() {
+fn quota_admits_one_write_per_key_per_second() {
     let text = scenario()
         .seed(4)
         .times("100s", "50100s")
         .replicas("here", "quorum = { r = 1, w = 1 }")
         .with("quota.writes_per_key = '1/s'")
         .clients("users", "here", "arrivals.poisson = '2/s', mix.write = 1");
-    let found = run(&text.text());
-    agrees("taken", found.availability("write"), 1.0 / 3.0);
-    agrees("refused", found.write("error_rate", "throttled"), 2.0 / 3.0);
+    let result = run(&text.text());
+    agrees("taken", result.availability("write"), 1.0 / 3.0);
+    agrees(
+        "refused",
+        result.write("error_rate", "throttled"),
+        2.0 / 3.0,
+    );
 }
 
 /// A rate limit is no minimum gap: all Poisson writes below 100/s are accepted, and 100 of 150
 /// above it.
 #[test]
 #[ignore = "slow"]
-fn a_quota_limits_the_rate_of_writes_to_one_key() {
+fn quota_limits_per_key_write_rate() {
     for (rate, throttled) in [("80/s", 0.0), ("150/s", 1.0 / 3.0)] {
         let text = scenario()
             .times("10s", "510s")
@@ -130,7 +135,7 @@ fn a_quota_limits_the_rate_of_writes_to_one_key() {
 /// keys, and receives 60 reads and 20 writes per second. The second one receives 30 and 10, and
 /// accepts all.
 #[test]
-fn a_quota_limits_reads_and_writes_of_each_partition() {
+fn quota_applies_per_partition() {
     let text = scenario()
         .times("10s", "510s")
         .keys("count = 3")
@@ -138,9 +143,9 @@ fn a_quota_limits_reads_and_writes_of_each_partition() {
         .with("quota = { reads = '40/s', writes = '15/s', partitions = 2 }")
         .readers("here", "90/s")
         .writers("here", "30/s");
-    let found = run(&text.text());
-    agrees("availability", found.availability("read"), 70.0 / 90.0);
-    agrees("writes", found.availability("write"), 25.0 / 30.0);
+    let result = run(&text.text());
+    agrees("availability", result.availability("read"), 70.0 / 90.0);
+    agrees("writes", result.availability("write"), 25.0 / 30.0);
 }
 
 /// Responses take an exponential time X with mean 10 ms. After d = 10 ms the client sends a hedged
@@ -148,17 +153,17 @@ fn a_quota_limits_reads_and_writes_of_each_partition() {
 /// exp(−1) of the reads are hedged. Both times are independent, as their messages are.
 #[test]
 #[ignore = "slow"]
-fn hedging_after_a_fixed_time_shortens_reads() {
+fn fixed_delay_hedging_reduces_latency() {
     let users = "arrivals.poisson = '100/s', hedge.after = '10ms'";
-    let found = run(&random_responses("1s", "1001s")
+    let result = run(&exponential_responses("1s", "1001s")
         .clients("users", "here there", users)
         .text());
-    let hedged = (-1.0f64).exp();
-    found.assert_reads("hedges", "mean", hedged);
+    let hedge_rate = (-1.0f64).exp();
+    result.assert_reads("hedges", "mean", hedge_rate);
     agrees(
         "latency",
-        millis(found.read("latency", "mean")),
-        10.0 * (1.0 - hedged / 2.0),
+        millis(result.read("latency", "mean")),
+        10.0 * (1.0 - hedge_rate / 2.0),
     );
 }
 
@@ -170,22 +175,28 @@ fn hedging_after_a_fixed_time_shortens_reads() {
 /// 25,000.
 #[test]
 #[ignore = "slow"]
-fn hedging_after_a_quantile_repeats_one_read_in_twenty() {
+fn p95_hedging_duplicates_five_percent_of_reads() {
     let users = "arrivals.poisson = '250/s', hedge.after.quantile = 0.95";
-    let found = run(&random_responses("100s", "160s")
+    let result = run(&exponential_responses("100s", "160s")
         .clients("users", "here there", users)
         .text());
-    let noise = (0.05f64 * 0.95 / 25_000.0).sqrt();
-    agrees_within(0.01, "hedged", found.read("hedges", "mean"), 0.05, noise);
+    let standard_error = (0.05f64 * 0.95 / 25_000.0).sqrt();
+    agrees_within(
+        0.01,
+        "hedged",
+        result.read("hedges", "mean"),
+        0.05,
+        standard_error,
+    );
 
-    let wait = 10.0 * f64::ln(20.0);
-    let last = 10.0 * f64::ln(100.0);
-    let expected = f64::midpoint(wait, last);
-    let slack = RESOLUTION * expected + 10.0 * noise / 0.05 / 2.0;
+    let hedge_delay = 10.0 * f64::ln(20.0);
+    let unhedged_p99 = 10.0 * f64::ln(100.0);
+    let expected = f64::midpoint(hedge_delay, unhedged_p99);
+    let slack = RESOLUTION * expected + 10.0 * standard_error / 0.05 / 2.0;
     agrees_within(
         0.01,
         "p99",
-        millis(found.read("latency", "p99")),
+        millis(result.read("latency", "p99")),
         expected,
         slack,
     );

@@ -5,7 +5,7 @@ use edgelag_experiment::{self as experiment, Status};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
-use edgelag_test_support::lab::{self, FindByName, agrees, load, millis, run, run_by};
+use edgelag_test_support::lab::{self, FindByName, agrees, load, millis, run, run_with_execution};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 /// Five replicas fail independently; each is down with probability q = MTTR / (MTTF + MTTR) = 0.1.
@@ -13,7 +13,7 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 /// and Poisson arrivals see time averages.
 #[test]
 #[ignore = "slow"]
-fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
+fn quorum_availability_matches_binomial_tail() {
     let text = scenario()
         .seed(6)
         .times("100s", "3100s")
@@ -30,28 +30,28 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
              '0.111111111111/s', for.exponential.mean = '1s', detection_time = '1h'",
         );
 
-    let found = run(&text.text());
-    agrees("availability", found.availability("read"), 0.991_44);
-    found.assert_reads("error_rate", "timed_out", 1.0 - 0.991_44);
+    let result = run(&text.text());
+    agrees("availability", result.availability("read"), 0.991_44);
+    result.assert_reads("error_rate", "timed_out", 1.0 - 0.991_44);
 }
 
 /// The first time in a trial at which two faults are in progress, or else the duration.
 fn first_overlap(case: &Case, trial: u32) -> Time {
     let rng_stream = RngStream::for_trial(1, trial);
     let mut changes = Vec::new();
-    for (number, fault) in (0u16..).zip(&case.faults) {
-        let own_stream = rng_stream.substream(number.into());
-        for occurrence in fault.occurrences(number, own_stream, case.begins()..case.duration) {
+    for (index, fault) in (0u16..).zip(&case.faults) {
+        let fault_stream = rng_stream.substream(index.into());
+        for occurrence in fault.occurrences(index, fault_stream, case.starts_at()..case.duration) {
             changes.push((occurrence.from, 1));
             changes.push((occurrence.until, -1));
         }
     }
     changes.sort_unstable();
 
-    let mut in_progress = 0;
+    let mut active_faults = 0;
     for (time, change) in changes {
-        in_progress += change;
-        if in_progress == 2 {
+        active_faults += change;
+        if active_faults == 2 {
             return time;
         }
     }
@@ -62,7 +62,7 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
 /// chain, the mean time until two of them are down is (5λ + μ) / (6λ²) = 17,500 s.
 #[test]
 #[ignore = "slow"]
-fn a_quorum_is_first_lost_after_the_expected_time() {
+fn mean_time_to_quorum_loss_matches_markov_chain() {
     let fault = "what.site-down.at = ['a', 'b', 'c'], each = true, rate = '0.001/s', \
                  for.exponential.mean = '10s'";
     let text = scenario()
@@ -84,11 +84,11 @@ fn a_quorum_is_first_lost_after_the_expected_time() {
     let mean = times.iter().sum::<f64>() / f64::from(trials);
     let variance =
         times.iter().map(|time| (time - mean).powi(2)).sum::<f64>() / f64::from(trials - 1);
-    let error = (variance / f64::from(trials)).sqrt();
-    println!("{mean:.0} s, standard error {error:.0} s");
+    let standard_error = (variance / f64::from(trials)).sqrt();
+    println!("{mean:.0} s, standard error {standard_error:.0} s");
     assert!(
-        (mean - 17_500.0).abs() < 4.0 * error && error < 350.0,
-        "{mean} ± {error}"
+        (mean - 17_500.0).abs() < 4.0 * standard_error && standard_error < 350.0,
+        "{mean} ± {standard_error}"
     );
 }
 
@@ -107,11 +107,11 @@ fn remote_reads(seed: u32, duration: &str) -> ScenarioText {
 /// Requests and responses are each lost with probability p = 0.1, so 1 − 0.9² = 0.19 of the reads
 /// fail: they would be resent after 200 ms, but time out after 100 ms.
 #[test]
-fn a_lossy_link_loses_requests_and_answers() {
+fn lossy_link_drops_requests_and_responses() {
     let lossy =
         "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, start = '0s', for = '1h'";
-    let found = run(&remote_reads(8, "501s").table("fault.cable", lossy).text());
-    found.assert_reads("error_rate", "timed_out", 0.19);
+    let result = run(&remote_reads(8, "501s").table("fault.cable", lossy).text());
+    result.assert_reads("error_rate", "timed_out", 0.19);
 }
 
 /// Connections resend lost messages after 200 ms, and wait twice as long after each further loss.
@@ -119,20 +119,20 @@ fn a_lossy_link_loses_requests_and_answers() {
 /// addition to the round trip of 20 ms.
 #[test]
 #[ignore = "slow"]
-fn connections_resend_lost_requests_and_answers() {
+fn connections_retransmit_lost_messages() {
     let lossy =
         "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, start = '0s', for = '1h'";
     let text = remote_reads(8, "2001s").table("fault.cable", lossy).text();
-    let found = run(&text.replace("timeout = '100ms'", "timeout = '30s'"));
-    assert_eq!(found.availability("read").value, 1.0);
-    agrees("latency", millis(found.read("latency", "mean")), 70.0);
+    let result = run(&text.replace("timeout = '100ms'", "timeout = '30s'"));
+    assert_eq!(result.availability("read").value, 1.0);
+    agrees("latency", millis(result.read("latency", "mean")), 70.0);
 }
 
 /// Only responses are lost, and requests take three times as long plus 5 ms: 10 · 3 + 5 + 10 = 45
 /// ms.
 #[test]
 #[ignore = "slow"]
-fn a_link_with_slow_requests_and_lossy_answers() {
+fn one_way_link_faults_affect_one_direction() {
     let slow =
         "link-slow = { from = 'here', to = 'there', one_way = true, added = '5ms', factor = 3 }";
     let lossy = "link-lossy = { from = 'there', to = 'here', one_way = true, share = 0.2 }";
@@ -146,14 +146,14 @@ fn a_link_with_slow_requests_and_lossy_answers() {
             &format!("what.{lossy}, start = '0s', for = '1h'"),
         );
 
-    let found = run(&text.text());
-    found.assert_reads("error_rate", "timed_out", 0.2);
-    let slowest = found
-        .each(|tally| tally.all.op(OpKind::Read).latency.max())
+    let result = run(&text.text());
+    result.assert_reads("error_rate", "timed_out", 0.2);
+    let slowest = result
+        .per_trial(|counters| counters.all.op(OpKind::Read).latency.max())
         .flatten()
         .max();
-    let fastest = found
-        .each(|tally| tally.all.op(OpKind::Read).latency.min())
+    let fastest = result
+        .per_trial(|counters| counters.all.op(OpKind::Read).latency.min())
         .flatten()
         .min();
     assert_eq!(fastest, Some(45_000_000));
@@ -181,21 +181,24 @@ fn cold_restart(duration: &str) -> ScenarioText {
 /// Operations fail while the cache is down, and none fails afterward.
 #[test]
 #[ignore = "slow"]
-fn a_cold_cache_causes_an_origin_surge() {
-    let found = run(&cold_restart("180s").text());
-    let failed = found.read("error_rate", "unavailable");
-    assert!((failed.value - 3.0 / 160.0).abs() < 0.001, "{failed:?}");
+fn cold_cache_causes_origin_surge() {
+    let result = run(&cold_restart("180s").text());
+    let error_rate = result.read("error_rate", "unavailable");
+    assert!(
+        (error_rate.value - 3.0 / 160.0).abs() < 0.001,
+        "{error_rate:?}"
+    );
 
     // The fetches, 1,000 e^(−t / 10 s) a second, are 1.5 times the usual 500 after 2.9 s, and equal
     // to them after 6.9 s.
-    let recovery = found.metric("*", "recovery", "per_incident").value;
+    let recovery = result.metric("*", "recovery", "per_incident").value;
     assert!((2.9..=6.9).contains(&recovery), "{recovery}");
 }
 
 /// The same cold restart, and a harmless fault later. The restart decides.
 #[test]
 #[ignore = "slow"]
-fn the_longest_recovery_counts() {
+fn recovery_reports_slowest_incident() {
     let text = cold_restart("280s").table(
         "fault.nothing",
         "what.site-slow = { at = 'edge', added = '1ms' }, start = '200s', for = '1s'",
@@ -206,7 +209,7 @@ fn the_longest_recovery_counts() {
 
 /// A fault that only delays responses. Random bursts after it are not a recovery.
 #[test]
-fn a_fault_without_extra_requests_needs_no_recovery() {
+fn latency_only_fault_has_zero_recovery_time() {
     let text = scenario()
         .seed(12)
         .trials(200)
@@ -219,15 +222,15 @@ fn a_fault_without_extra_requests_needs_no_recovery() {
             "what.site-slow = { at = 'here', added = '1ms' }, start = '20s', for = '1s'",
         );
 
-    let found = run(&text.text());
-    assert_eq!(found.metric("*", "recovery", "per_incident").value, 0.0);
+    let result = run(&text.text());
+    assert_eq!(result.metric("*", "recovery", "per_incident").value, 0.0);
 }
 
 /// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
 /// before the fault and stale ever after, in each trial. The trial watches for 35 s, which refutes
 /// a shorter limit but can't decide a longer one.
 #[test]
-fn a_threshold_on_recovery_is_missed_without_recovery() {
+fn censored_recovery_fails_only_shorter_threshold() {
     let text = scenario()
         .top_level("require = ['recovery < 10s', 'recovery < 1h']")
         .seed(13)
@@ -249,8 +252,8 @@ fn a_threshold_on_recovery_is_missed_without_recovery() {
         );
 
     let scenario = load(&text.text());
-    let outcomes = lab::outcomes(&scenario);
-    let results = experiment::Results::new(&outcomes);
+    let trials = lab::run_cases(&scenario);
+    let results = experiment::ExperimentResults::new(&trials);
     let summary = &results.summary;
     let recovery = summary
         .find("store", "*", "recovery", "per_incident")
@@ -268,7 +271,7 @@ fn a_threshold_on_recovery_is_missed_without_recovery() {
 /// serves the entry at once. So 300 reads wait for 45 s in all. An upper cache without the entry
 /// passes the failure on at once.
 #[test]
-fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
+fn stale_if_error_skips_wait_after_outage_detection() {
     for fault in [
         "replica-down.namespaces = ['store']",
         "site-down.at = ['origin']",
@@ -289,18 +292,21 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
                 )
                 .text();
 
-            for execution in [Execution::General, Execution::Direct] {
-                let found = run_by(execution, &text);
-                let waited = found.read("latency", "mean").value * 300.0;
-                assert!((waited - 45.0).abs() < 0.5, "{fault}, {upper}: {waited} s");
-                assert_eq!(found.availability("read").value, 1.0, "{fault}, {upper}");
+            for execution in [Execution::Sequential, Execution::Partitioned] {
+                let result = run_with_execution(execution, &text);
+                let total_wait = result.read("latency", "mean").value * 300.0;
+                assert!(
+                    (total_wait - 45.0).abs() < 0.5,
+                    "{fault}, {upper}: {total_wait} s"
+                );
+                assert_eq!(result.availability("read").value, 1.0, "{fault}, {upper}");
             }
         }
     }
 }
 
 /// The stale share at an edge with these rules, whose links to two of three replicas fail.
-fn stale_share_with_links_down(rules: &str) -> f64 {
+fn stale_rate_with_links_down(cache_config: &str) -> f64 {
     let cut = "what.link-down = { from = 'edge', to = ['b', 'c'] }, start = '10s', for = '40s'";
     let text = scenario()
         .seed(3)
@@ -308,7 +314,7 @@ fn stale_share_with_links_down(rules: &str) -> f64 {
         .keys("count = 5")
         .network("rtt.constant = '10ms'")
         .replicas("a b c", "quorum = { r = 2, w = 2, coordinator.at = 'a' }")
-        .with(&format!("cache.edge = {{ {rules} }}"))
+        .with(&format!("cache.edge = {{ {cache_config} }}"))
         .table("fault.link", cut)
         .readers("edge", "20/s")
         .writers("a", "5/s");
@@ -318,8 +324,8 @@ fn stale_share_with_links_down(rules: &str) -> f64 {
 /// The edge loses two of three replicas, but the coordinator in `a` reaches them. So reads succeed,
 /// and hardly any is answered from an expired entry.
 #[test]
-fn an_outage_that_the_coordinator_does_not_see_is_none() {
-    let plain = stale_share_with_links_down("ttl = '1s'");
-    let with_fallback = stale_share_with_links_down("ttl = '1s', stale_if_error = '1h'");
-    assert!((with_fallback - plain).abs() < 0.01);
+fn stale_if_error_ignores_links_unused_by_coordinator() {
+    let baseline = stale_rate_with_links_down("ttl = '1s'");
+    let with_fallback = stale_rate_with_links_down("ttl = '1s', stale_if_error = '1h'");
+    assert!((with_fallback - baseline).abs() < 0.01);
 }

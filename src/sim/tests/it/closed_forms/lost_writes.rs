@@ -3,7 +3,7 @@
 use edgelag_base::{Duration, Time};
 use edgelag_sim::Record;
 use edgelag_sim::oracle::Cause;
-use edgelag_test_support::lab::{Finding, agrees, agrees_within, first_history, load, run};
+use edgelag_test_support::lab::{CaseResult, agrees, agrees_within, first_history, load, run};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 /// A primary that sends each write to its backup after `lag`.
@@ -17,21 +17,22 @@ fn primary_and_backup(lag: &str) -> ScenarioText {
 
 /// The primary's disk is destroyed at 2 s.
 const SITE_DOWN: &str = "what.site-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
-const OUTAGE: &str = "what.replica-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
+const REPLICA_DOWN: &str =
+    "what.replica-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
 
-fn at(millis: u64) -> Time {
+fn at_millis(millis: u64) -> Time {
     Time::ZERO + Duration::from_millis(millis)
 }
 
 /// The operations of the first trial.
-fn records(text: &ScenarioText) -> Vec<Record> {
+fn first_trial_records(text: &ScenarioText) -> Vec<Record> {
     let history = first_history(&load(&text.text()).cases[0]);
     history.records
 }
 
 #[track_caller]
-fn assert_mean_lost_writes(found: &Finding, expected: f64) {
-    let lost = found.ratio(|tally| (tally.lost_writes as f64, 1));
+fn assert_mean_lost_writes(result: &CaseResult, expected: f64) {
+    let lost = result.ratio(|counters| (counters.lost_writes as f64, 1));
     agrees_within(0.02, "lost writes", lost, expected, 0.0);
 }
 
@@ -39,26 +40,30 @@ fn assert_mean_lost_writes(found: &Finding, expected: f64) {
 /// primary. Here these are 2000, although later writes overwrite all ten keys.
 #[test]
 #[ignore = "slow"]
-fn a_failover_loses_the_writes_of_the_lag() {
+fn disk_loss_drops_unreplicated_writes() {
     let text = primary_and_backup("1s")
         .times("0s", "4s")
         .keys("count = 10")
         .writers("w", "2000/s");
-    let by_site = run(&text.clone().table("fault.disk", SITE_DOWN).text());
-    assert_mean_lost_writes(&by_site, 2000.0);
+    let site_down = run(&text.clone().table("fault.disk", SITE_DOWN).text());
+    assert_mean_lost_writes(&site_down, 2000.0);
 
     // The server alone may fail, too.
-    let by_outage = run(&text.table("fault.outage", OUTAGE).text());
-    let of_site: Vec<_> = by_site.each(|tally| tally.lost_writes).collect();
-    let of_outage: Vec<_> = by_outage.each(|tally| tally.lost_writes).collect();
-    assert_eq!(of_site, of_outage);
+    let replica_down = run(&text.table("fault.outage", REPLICA_DOWN).text());
+    let site_down_losses: Vec<_> = site_down
+        .per_trial(|counters| counters.lost_writes)
+        .collect();
+    let replica_down_losses: Vec<_> = replica_down
+        .per_trial(|counters| counters.lost_writes)
+        .collect();
+    assert_eq!(site_down_losses, replica_down_losses);
 }
 
 /// The primary is down from 2 s on, and its backup is promoted after 500 ms. The writes of the lag
 /// of 1 s are lost, as above. Writes fail until 100 ms before the promotion, their timeout, and
 /// then succeed at the new primary.
 #[test]
-fn a_promoted_backup_lacks_the_writes_of_the_lag() {
+fn failover_drops_unreplicated_writes() {
     let policy = "primary-backup = { primary = 'a', lag = '1s', promote_after = '500ms' }";
     let text = scenario()
         .seed(17)
@@ -72,16 +77,16 @@ fn a_promoted_backup_lacks_the_writes_of_the_lag() {
         )
         .writers("w", "2000/s");
 
-    let found = run(&text.text());
-    assert_mean_lost_writes(&found, 2000.0);
-    let answered = found.availability("write");
-    agrees("answered", answered, 1.0 - 0.4 / 4.0);
+    let result = run(&text.text());
+    assert_mean_lost_writes(&result, 2000.0);
+    let availability = result.availability("write");
+    agrees("answered", availability, 1.0 - 0.4 / 4.0);
 }
 
 /// A primary that is down sends nothing. So its backup has the same version from 2 s on, until the
 /// primary is up again at 5 s and sends the writes of the last second, which it has kept.
 #[test]
-fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
+fn unsent_writes_replicate_after_primary_restarts() {
     let outage = "what.replica-down.at = 'a', start = '2s', for = '3s'";
     let text = primary_and_backup("1s")
         .times("0s", "8s")
@@ -89,46 +94,50 @@ fn writes_that_were_not_sent_wait_until_their_replica_is_up() {
         .table("fault.outage", outage)
         .writers("w", "50/s")
         .readers("b", "100/s");
-    let records = records(&text);
+    let records = first_trial_records(&text);
     let versions = |from, until| -> Vec<_> {
         records
             .iter()
-            .filter(|read| !read.writes() && read.begun > from && read.ended() < until)
+            .filter(|read| !read.is_write() && read.started_at > from && read.ended_at() < until)
             .map(|read| read.version().number())
             .collect()
     };
 
-    let meanwhile = versions(at(2_200), at(5_000));
-    let later = versions(at(5_200), at(5_600));
-    assert!(meanwhile.len() > 200, "{meanwhile:?}");
+    let during_outage = versions(at_millis(2_200), at_millis(5_000));
+    let after_restart = versions(at_millis(5_200), at_millis(5_600));
+    assert!(during_outage.len() > 200, "{during_outage:?}");
     assert!(
-        meanwhile.iter().all(|&version| version == meanwhile[0]),
-        "{meanwhile:?}"
+        during_outage
+            .iter()
+            .all(|&version| version == during_outage[0]),
+        "{during_outage:?}"
     );
-    assert!(!later.is_empty(), "{later:?}");
+    assert!(!after_restart.is_empty(), "{after_restart:?}");
     assert!(
-        later.iter().all(|&version| version > meanwhile[0] + 20),
-        "{later:?}"
+        after_restart
+            .iter()
+            .all(|&version| version > during_outage[0] + 20),
+        "{after_restart:?}"
     );
 }
 
 /// No write reaches the backup within the trial. So its reads are stale because it is behind, until
 /// the disk with the writes is destroyed.
 #[test]
-fn reads_that_miss_a_lost_write_have_their_own_cause() {
+fn stale_reads_after_disk_loss_are_attributed_to_lost_writes() {
     let text = primary_and_backup("1h")
         .times("0s", "4s")
-        .table("fault.outage", OUTAGE)
+        .table("fault.outage", REPLICA_DOWN)
         .writers("w", "20/s")
         .readers("b", "50/s");
 
     let mut before = 0;
     let mut after = 0;
-    for read in records(&text) {
+    for read in first_trial_records(&text) {
         let Some(cause) = read.cause() else {
             continue;
         };
-        if read.ended() <= at(2_000) {
+        if read.ended_at() <= at_millis(2_000) {
             assert_eq!(cause, Cause::ReplicaBehind);
             before += 1;
         } else {

@@ -3,56 +3,56 @@
 
 use edgelag_sim::{Status, record_trial};
 use edgelag_stats as stats;
-use edgelag_test_support::lab::{Finding, agrees, load, metric_named, rows, run};
+use edgelag_test_support::lab::{CaseResult, agrees, load, metric_named, rows, run};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 use super::blind_updates;
 
-fn two(rule: &str, left: &str, right: &str) -> ScenarioText {
+fn two_primaries(conflict_rule: &str, left_mix: &str, right_mix: &str) -> ScenarioText {
     scenario()
         .seed(12)
         .times("100s", "10100s")
         .network("legs.write_request.constant = '500ms'")
         .replicas("left right", "multi-primary = {}")
-        .with(&format!("conflicts = '{rule}'"))
+        .with(&format!("conflicts = '{conflict_rule}'"))
         .clients(
             "left",
             "left",
-            &format!("arrivals.poisson = '4/s', mix = {left}"),
+            &format!("arrivals.poisson = '4/s', mix = {left_mix}"),
         )
         .clients(
             "right",
             "right",
-            &format!("arrivals.poisson = '4/s', mix = {right}"),
+            &format!("arrivals.poisson = '4/s', mix = {right_mix}"),
         )
 }
 
 /// 1 − exp(−λδ): the probability that the other replica accepted a write in the last δ, which has
 /// not arrived here.
-const UNSEEN: f64 = 0.393_469_340_287_366_6;
+const IN_FLIGHT_PROBABILITY: f64 = 0.393_469_340_287_366_6;
 
 /// A read misses the writes of the other replica in the last δ: λδ on average, and none with
 /// probability exp(−λδ). So does an update, but none is lost.
 #[track_caller]
-fn assert_late_but_complete(found: &Finding) {
-    found.assert_reads("stale_rate", "rate", UNSEEN);
-    found.assert_reads("behind", "mean", 0.5);
-    agrees("blind", blind_updates(found), UNSEEN);
+fn assert_stale_but_lossless(result: &CaseResult) {
+    result.assert_reads("stale_rate", "rate", IN_FLIGHT_PROBABILITY);
+    result.assert_reads("behind", "mean", 0.5);
+    agrees("blind", blind_updates(result), IN_FLIGHT_PROBABILITY);
 
-    for overwritten in found.each(|tally| tally.all.updates.overwritten) {
+    for overwritten in result.per_trial(|counters| counters.all.updates.overwritten) {
         assert_eq!(overwritten, 0);
     }
-    for (kept, all) in found.each(|tally| tally.updates_kept.as_fraction()) {
-        assert_eq!(kept, all, "{kept} of {all}");
-        assert!(all > 10_000, "{kept} of {all}");
+    for (kept, total) in result.per_trial(|counters| counters.updates_kept.as_fraction()) {
+        assert_eq!(kept, total, "{kept} of {total}");
+        assert!(total > 10_000, "{kept} of {total}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn counters_lose_no_increment() {
+fn counters_preserve_all_increments() {
     let mix = "{ read = 3, update = 1 }";
-    assert_late_but_complete(&run(&two("counter", mix, mix).text()));
+    assert_stale_but_lossless(&run(&two_primaries("counter", mix, mix).text()));
 }
 
 /// An update replaces all versions that it has read, so only the last update of each replica can
@@ -64,22 +64,26 @@ fn counters_lose_no_increment() {
 #[ignore = "slow"]
 fn updates_leave_at_most_two_siblings() {
     let mix = "{ read = 3, update = 1 }";
-    let found = run(&two("siblings", mix, mix).text());
-    assert_late_but_complete(&found);
+    let result = run(&two_primaries("siblings", mix, mix).text());
+    assert_stale_but_lossless(&result);
 
-    let two = 0.316_060_279_414_278_84;
+    let sibling_probability = 0.316_060_279_414_278_84;
     for kind in [0, 1] {
-        let several =
-            found.share(|tally| (tally.siblings[kind].several, tally.siblings[kind].reads));
-        agrees("two versions", several, two);
+        let sibling_rate = result.fraction(|counters| {
+            (
+                counters.siblings[kind].several,
+                counters.siblings[kind].reads,
+            )
+        });
+        agrees("two versions", sibling_rate, sibling_probability);
 
-        let returned = found.ratio(|tally| {
-            let siblings = &tally.siblings[kind];
+        let mean_versions = result.ratio(|counters| {
+            let siblings = &counters.siblings[kind];
             (siblings.returned as f64, siblings.reads)
         });
-        agrees("versions", returned, 1.0 + two);
-        for most in found.each(|tally| tally.siblings[kind].most) {
-            assert_eq!(most, 2);
+        agrees("versions", mean_versions, 1.0 + sibling_probability);
+        for max_siblings in result.per_trial(|counters| counters.siblings[kind].most) {
+            assert_eq!(max_siblings, 2);
         }
     }
 }
@@ -87,16 +91,20 @@ fn updates_leave_at_most_two_siblings() {
 /// A put without a preceding get replaces nothing. A read returns the initial value and all puts
 /// that its replica has.
 #[test]
-fn puts_without_a_context_add_up() {
-    let scenario = load(&two("siblings", "{ read = 1, write = 1 }", "{ read = 1 }").text());
-    let (observed, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
+fn blind_puts_accumulate_siblings() {
+    let scenario =
+        load(&two_primaries("siblings", "{ read = 1, write = 1 }", "{ read = 1 }").text());
+    let (trial_result, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
     let puts = history
         .records
         .iter()
-        .filter(|record| record.writes())
+        .filter(|record| record.is_write())
         .count() as u32;
-    let most = observed.namespaces[0].siblings[0].most;
-    assert!(most <= 1 + puts && most + 20 > puts, "{most} of {puts}");
+    let max_siblings = trial_result.namespaces[0].siblings[0].most;
+    assert!(
+        max_siblings <= 1 + puts && max_siblings + 20 > puts,
+        "{max_siblings} of {puts}"
+    );
 }
 
 /// The right replica adds elements and the left one removes all, each with rate λ. A read at the
@@ -106,30 +114,31 @@ fn puts_without_a_context_add_up() {
 #[test]
 #[ignore = "slow"]
 fn additions_win_over_concurrent_removals() {
-    let scenario = load(&two("set", "{ read = 3, delete = 1 }", "{ read = 3, write = 1 }").text());
+    let scenario =
+        load(&two_primaries("set", "{ read = 3, delete = 1 }", "{ read = 3, write = 1 }").text());
 
     // For each location and trial, the reads that found an element, and all reads.
     let mut counts = [Vec::new(), Vec::new()];
     for trial in 0..scenario.cases[0].rounds.first() {
         let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
-        let mut found = [0u64; 2];
+        let mut nonempty_reads = [0u64; 2];
         let mut reads = [0u64; 2];
         for read in history
             .records
             .iter()
-            .filter(|record| !record.writes() && record.measured)
+            .filter(|record| !record.is_write() && record.measured)
         {
             assert_eq!(read.status(), Status::Done);
-            found[read.location.index()] += u64::from(!read.version().is_absent());
+            nonempty_reads[read.location.index()] += u64::from(!read.version().is_absent());
             reads[read.location.index()] += 1;
         }
         for location in 0..2 {
-            counts[location].push((found[location], reads[location]));
+            counts[location].push((nonempty_reads[location], reads[location]));
         }
     }
 
-    let left = stats::share(&counts[0], u64::MAX).expect("some are counted");
-    let right = stats::share(&counts[1], u64::MAX).expect("some are counted");
+    let left = stats::fraction_with_interval(&counts[0], u64::MAX).expect("some are counted");
+    let right = stats::fraction_with_interval(&counts[1], u64::MAX).expect("some are counted");
     agrees("left", left, 0.5);
     agrees("right", right, 0.816_060_279_414_278_8);
 }
@@ -139,15 +148,15 @@ fn additions_win_over_concurrent_removals() {
 /// are not checked.
 #[test]
 #[ignore = "slow"]
-fn users_miss_their_writes_at_another_replica() {
+fn switching_replicas_violates_read_your_writes() {
     let users = "arrivals.poisson = '4/s', sessions.users = 100, steps = [{ write = 'store', session = 'user' }, \
                  { read = 'store', at = 'right', session = 'user', after.exponential.mean = '1s' }]";
-    let text = two("counter", "{ read = 1 }", "{ read = 1 }")
+    let text = two_primaries("counter", "{ read = 1 }", "{ read = 1 }")
         .clients("users", "left", users)
         .keys("count = 1_000_000")
         .text();
-    let missed = run(&text).read("read_your_writes_violations", "rate");
-    agrees("read your writes", missed, UNSEEN);
+    let violation_rate = run(&text).read("read_your_writes_violations", "rate");
+    agrees("read your writes", violation_rate, IN_FLIGHT_PROBABILITY);
 
     let rows = rows(&text);
     let is_reported = |metric: &str| rows.iter().any(|row| row.metric() == metric_named(metric));

@@ -23,8 +23,8 @@ mod tiers;
 mod ttl;
 mod visibility;
 
-use edgelag_stats::Estimate;
-use edgelag_test_support::lab::Finding;
+use edgelag_stats::IntervalEstimate;
+use edgelag_test_support::lab::CaseResult;
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 /// Clients read at `edge` through a cache. Writes are visible at `origin` immediately. Without
@@ -47,11 +47,13 @@ fn random_quorums(n: usize, r: usize, w: usize) -> ScenarioText {
     let policy = format!(
         "quorum = {{ {sizes}, coordinator = 'local', reads_to = 'random', writes_to = 'random' }}"
     );
-    scenario().seed(20).replicas(&names("r", n), &policy)
+    scenario()
+        .seed(20)
+        .replicas(&location_names("r", n), &policy)
 }
 
 /// The names of this number of locations, such as `r1 r2 r3`.
-fn names(prefix: &str, count: usize) -> String {
+fn location_names(prefix: &str, count: usize) -> String {
     (1..=count)
         .map(|number| format!("{prefix}{number}"))
         .collect::<Vec<_>>()
@@ -59,6 +61,6 @@ fn names(prefix: &str, count: usize) -> String {
 }
 
 /// The share of committed updates that had not read the update before them.
-fn blind_updates(found: &Finding) -> Estimate {
-    found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed))
+fn blind_updates(result: &CaseResult) -> IntervalEstimate {
+    result.fraction(|counters| (counters.all.updates.blind, counters.all.updates.committed))
 }

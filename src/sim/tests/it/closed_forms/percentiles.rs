@@ -1,10 +1,10 @@
 //! Times that are known by few percentiles, as dashboards show them.
 
-use edgelag_test_support::lab::{Finding, RESOLUTION, agrees_within, millis, run};
+use edgelag_test_support::lab::{CaseResult, RESOLUTION, agrees_within, millis, run};
 use edgelag_test_support::scenario_text::scenario;
 
 /// Reads that take only the time of a replica, and never wait for it.
-fn served(time: &str) -> Finding {
+fn run_with_service_time(service_time: &str) -> CaseResult {
     let text = scenario()
         .seed(3)
         .times("0s", "100s")
@@ -12,16 +12,16 @@ fn served(time: &str) -> Finding {
         .readers("here", "500/s")
         .table(
             "site.store",
-            &format!("at = 'here', concurrency = 1_000, service.read = {time}"),
+            &format!("at = 'here', concurrency = 1_000, service.read = {service_time}"),
         );
     run(&text.text())
 }
 
 /// Compares statistics of the latency of reads with values in ms, within a relative tolerance.
 #[track_caller]
-fn assert_latencies(found: &Finding, tolerance: f64, expected: &[(&str, f64)]) {
+fn assert_latencies(result: &CaseResult, tolerance: f64, expected: &[(&str, f64)]) {
     for &(stat, value) in expected {
-        let latency = millis(found.read("latency", stat));
+        let latency = millis(result.read("latency", stat));
         agrees_within(tolerance, stat, latency, value, RESOLUTION * value);
     }
 }
@@ -30,8 +30,8 @@ fn assert_latencies(found: &Finding, tolerance: f64, expected: &[(&str, f64)]) {
 /// exp(sigma² / 2).
 #[test]
 #[ignore = "slow"]
-fn two_percentiles_define_a_log_normal_distribution() {
-    let found = served("{ p50 = '12ms', p99 = '80ms' }");
+fn two_percentiles_define_log_normal() {
+    let result = run_with_service_time("{ p50 = '12ms', p99 = '80ms' }");
     let expected = [
         ("p50", 12.0),
         ("p90", 34.124_1),
@@ -39,20 +39,20 @@ fn two_percentiles_define_a_log_normal_distribution() {
         ("p99.9", 149.152_4),
         ("mean", 16.733_6),
     ];
-    assert_latencies(&found, 0.01, &expected);
+    assert_latencies(&result, 0.01, &expected);
 }
 
 /// Two humps with the same percentiles as above have another mean. It leaves the percentiles as
 /// they are.
 #[test]
 #[ignore = "slow"]
-fn a_mean_is_met_as_well() {
-    for (mean, more) in [(14.0, ""), (25.0, ""), (19.0, ", p999 = '300ms'")] {
-        let found = served(&format!(
-            "{{ p50 = '12ms', p99 = '80ms', mean = '{mean}ms'{more} }}"
+fn fit_matches_mean_and_percentiles() {
+    for (mean, extra_fields) in [(14.0, ""), (25.0, ""), (19.0, ", p999 = '300ms'")] {
+        let result = run_with_service_time(&format!(
+            "{{ p50 = '12ms', p99 = '80ms', mean = '{mean}ms'{extra_fields} }}"
         ));
         assert_latencies(
-            &found,
+            &result,
             0.01,
             &[("p50", 12.0), ("p99", 80.0), ("mean", mean)],
         );
@@ -63,7 +63,7 @@ fn a_mean_is_met_as_well() {
 /// measured. The sum of two exponential delays with mean 40 ms has a gamma distribution of shape 2:
 /// p50 1.678347 · 40 ms and p99 6.638352 · 40 ms.
 #[test]
-fn measured_round_trips_leave_other_pairs_alone() {
+fn measured_rtt_does_not_affect_other_pairs() {
     let network = "rtt.between = { far = { here = { uniform = { min = '1ms', max = '2ms' } }, \
                    other = '1ms' }, other.here = '1ms' }, link = [{ from = ['other'], to = \
                    ['here'], legs = { request.exponential.mean = '40ms', \
@@ -76,8 +76,8 @@ fn measured_round_trips_leave_other_pairs_alone() {
         .readers("other", "500/s")
         .writers("far", "1/s");
 
-    let found = run(&text.text());
-    assert_latencies(&found, 0.005, &[("p50", 67.133_9), ("p99", 265.534_1)]);
+    let result = run(&text.text());
+    assert_latencies(&result, 0.005, &[("p50", 67.133_9), ("p99", 265.534_1)]);
 }
 
 /// A round trip is uniform between 100 and 200 ms, so 10% of the reads take more than 190 ms.
@@ -85,7 +85,7 @@ fn measured_round_trips_leave_other_pairs_alone() {
 /// its store, the distribution is the same.
 #[test]
 #[ignore = "slow"]
-fn a_request_and_its_answer_take_a_measured_round_trip() {
+fn request_and_response_sum_to_measured_rtt() {
     let between = "rtt.between.far.here = { uniform = { min = '100ms', max = '200ms' } }";
     let text = scenario()
         .seed(4)
@@ -93,21 +93,21 @@ fn a_request_and_its_answer_take_a_measured_round_trip() {
         .network(between)
         .keys("count = 200_000");
     let direct = text.clone().replicas("here", "single = {}");
-    let asked = text
+    let via_quorum = text
         .clone()
         .replicas("far here", "quorum = { r = 2, w = 2 }");
-    let upper = text
+    let via_upper_cache = text
         .replicas("here", "single = {}")
         .with("cache.edge.ttl = '100ms', cache.upper = { at = ['here'], ttl = '100ms' }");
 
-    for text in [direct, asked, upper] {
-        let found = run(&text.readers("far", "500/s").text());
+    for text in [direct, via_quorum, via_upper_cache] {
+        let result = run(&text.readers("far", "500/s").text());
         let expected = [
             ("p50", 150.0),
             ("p90", 190.0),
             ("p99", 199.0),
             ("mean", 150.0),
         ];
-        assert_latencies(&found, 0.005, &expected);
+        assert_latencies(&result, 0.005, &expected);
     }
 }

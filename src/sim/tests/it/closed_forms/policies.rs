@@ -2,9 +2,9 @@
 
 use edgelag_model::case::{MetricName, Stat};
 use edgelag_sim::Execution;
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{
-    Finding, agrees, agrees_but_for, agrees_in_resolution, rows, run, run_by,
+    CaseResult, agrees, agrees_with_slack, agrees_within_resolution, rows, run, run_with_execution,
 };
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
@@ -13,7 +13,7 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 /// B8).
 #[test]
 #[ignore = "slow"]
-fn a_pulling_backup_is_stale_for_half_its_period() {
+fn polling_backup_lags_by_half_period() {
     let text = scenario()
         .seed(3)
         .times("1000s", "400000s")
@@ -24,13 +24,13 @@ fn a_pulling_backup_is_stale_for_half_its_period() {
         .readers("backup", "1/s")
         .writers("primary", "0.05/s");
 
-    let found = run(&text.text());
-    found.assert_reads("stale_rate", "rate", 0.482_086_773_432_286_56);
-    found.assert_reads("behind", "mean", 0.75);
+    let result = run(&text.text());
+    result.assert_reads("stale_rate", "rate", 0.482_086_773_432_286_56);
+    result.assert_reads("behind", "mean", 0.75);
 }
 
 /// The names of `n` nodes.
-fn nodes(n: u16) -> String {
+fn node_names(n: u16) -> String {
     (0..n)
         .map(|node| format!("node-{node}"))
         .collect::<Vec<_>>()
@@ -39,15 +39,15 @@ fn nodes(n: u16) -> String {
 
 /// Messages take 1 ns, and rounds are one second apart. A write waits half a second for the first
 /// round on average, so the mean propagation time in seconds is the number of rounds minus a half.
-fn gossip(n: u16, contacts: &str) -> Finding {
-    let nodes = nodes(n);
+fn run_gossip(n: u16, gossip_config: &str) -> CaseResult {
+    let nodes = node_names(n);
     let text = scenario()
         .seed(5)
         .times("100s", "2600s")
         // Requests arrive before anything that was pushed in the same round.
         .network("legs = { read_request.constant = '1ns', write_request.constant = '3ns' }")
         .keys("count = 1_000_000")
-        .replicas(&nodes, &format!("gossip = {contacts}"))
+        .replicas(&nodes, &format!("gossip = {gossip_config}"))
         .visibility("delays = [], writes = '100%'")
         .clients(
             "users",
@@ -55,13 +55,13 @@ fn gossip(n: u16, contacts: &str) -> Finding {
             "arrivals.poisson = '0.2/s', mix.write = 1",
         )
         .readers(&nodes, "0/s");
-    run_by(Execution::General, &text.text())
+    run_with_execution(Execution::Sequential, &text.text())
 }
 
-fn later(estimate: Estimate, by: f64) -> Estimate {
-    Estimate {
-        value: estimate.value + by,
-        interval: estimate.interval.map(|(lo, hi)| (lo + by, hi + by)),
+fn shift(estimate: IntervalEstimate, offset: f64) -> IntervalEstimate {
+    IntervalEstimate {
+        value: estimate.value + offset,
+        interval: estimate.interval.map(|(lo, hi)| (lo + offset, hi + offset)),
         ..estimate
     }
 }
@@ -70,17 +70,17 @@ fn later(estimate: Estimate, by: f64) -> Estimate {
 /// pushes to one other node, or each node exchanges with one other.
 #[test]
 #[ignore = "slow"]
-fn gossip_in_rounds_matches_its_markov_chain() {
+fn synchronous_gossip_matches_markov_chain() {
     for (n, direction, rounds) in [
         (16, "push", 7.413_810_082_576_357),
         (64, "push", 11.158_119_112_619_346),
         (16, "both", 4.153_021_598_162_478_5),
         (64, "both", 5.988_757_638_138_37),
     ] {
-        let contacts =
+        let gossip_config =
             format!(r#"{{ every = "1s", timing = "in-step", direction = "{direction}" }}"#);
-        let found = gossip(n, &contacts);
-        let mean = later(found.read("staleness", "mean"), 0.5);
+        let result = run_gossip(n, &gossip_config);
+        let mean = shift(result.read("staleness", "mean"), 0.5);
         agrees(&format!("rounds of {direction} among {n}"), mean, rounds);
     }
 }
@@ -88,15 +88,15 @@ fn gossip_in_rounds_matches_its_markov_chain() {
 /// Nodes push independently, each once a second on average: 2(n − 1)H(n − 1)/n seconds.
 #[test]
 #[ignore = "slow"]
-fn independent_gossip_takes_harmonic_time() {
+fn poisson_gossip_matches_harmonic_formula() {
     for (n, seconds) in [(16, 6.221_679_362_304_363), (64, 9.308_773_497_920_729)] {
-        let found = gossip(
+        let result = run_gossip(
             n,
             r#"{ every = "1s", timing = "poisson", direction = "push" }"#,
         );
         agrees(
             &format!("push among {n}"),
-            found.read("staleness", "mean"),
+            result.read("staleness", "mean"),
             seconds,
         );
     }
@@ -106,8 +106,8 @@ fn independent_gossip_takes_harmonic_time() {
 /// mean is H(10)/rate, the 99th percentile −ln(1 − 0.99^(1/10))/rate.
 #[test]
 #[ignore = "slow"]
-fn a_broadcast_takes_its_longest_delay() {
-    let nodes = nodes(10);
+fn broadcast_takes_longest_delay() {
+    let nodes = node_names(10);
     let text = scenario()
         .seed(5)
         .times("1000s", "400000s")
@@ -118,16 +118,16 @@ fn a_broadcast_takes_its_longest_delay() {
         .writers("origin", "0.01/s")
         .readers(&nodes, "0/s");
 
-    let found = run(&text.text());
-    found.assert_reads("staleness", "mean", 58.579_365_079_365_076);
+    let result = run(&text.text());
+    result.assert_reads("staleness", "mean", 58.579_365_079_365_076);
 
     // The 99th percentile of a trial's 20,000 writes is known to about 1%.
-    let p99 = found.read("staleness", "p99");
-    agrees_but_for("p99", p99, 138.064_735_889_521_96, 0.01 * 138.0);
+    let p99 = result.read("staleness", "p99");
+    agrees_with_slack("p99", p99, 138.064_735_889_521_96, 0.01 * 138.0);
 }
 
 /// Ten keys in these replicas, with round trips from `r1` of 0, 11, 69, 78 and 139 ms.
-fn five_sites(replicas: &str, policy: &str) -> ScenarioText {
+fn five_locations(replicas: &str, policy: &str) -> ScenarioText {
     scenario()
         .times("0s", "10s")
         .network("rtt.matrix = 'rtt.csv'")
@@ -140,7 +140,7 @@ fn five_sites(replicas: &str, policy: &str) -> ScenarioText {
 /// five, to the nanosecond. The client is at the leader, so it gets its response at the
 /// same time.
 #[test]
-fn the_leader_of_a_log_waits_for_a_majority() {
+fn leader_waits_for_required_acks() {
     for (policy, millis) in [
         (r#"consensus = { leader = "r1" }"#, 69.0),
         (r#"consensus = { leader = "r1", witnesses = ["r2"] }"#, 69.0),
@@ -166,13 +166,13 @@ fn the_leader_of_a_log_waits_for_a_majority() {
         ),
         (r#"primary-backup = { primary = "r1" }"#, 0.0),
     ] {
-        let found = run(&five_sites("r1 r2 r3 r4 r5", policy)
+        let result = run(&five_locations("r1 r2 r3 r4 r5", policy)
             .writers("r1", "20/s")
             .text());
-        let latency = found.write("latency", "max").value;
+        let latency = result.write("latency", "max").value;
         assert_eq!(latency, millis / 1e3, "{policy}");
         assert!(
-            (found.write("latency", "mean").value - latency).abs() < 1e-12,
+            (result.write("latency", "mean").value - latency).abs() < 1e-12,
             "{policy}"
         );
     }
@@ -181,7 +181,7 @@ fn the_leader_of_a_log_waits_for_a_majority() {
 /// A read at the leader of the same five replicas is immediate under a lease. It takes a majority's
 /// round trip if the leader must confirm its leadership or append the read to the log.
 #[test]
-fn reads_without_a_lease_wait_for_a_majority() {
+fn read_index_and_log_reads_wait_for_majority() {
     for (reads, millis) in [
         ("lease", 0.0),
         ("read-index", 69.0),
@@ -191,7 +191,7 @@ fn reads_without_a_lease_wait_for_a_majority() {
     ] {
         let policy = format!("consensus = {{ leader = 'r1', reads = '{reads}' }}");
         // Reads are 100 ms apart, so that none waits for another.
-        let text = five_sites("r1 r2 r3 r4 r5", &policy).clients(
+        let text = five_locations("r1 r2 r3 r4 r5", &policy).clients(
             "users",
             "r1",
             "arrivals.every = '100ms'",
@@ -210,22 +210,21 @@ fn reads_without_a_lease_wait_for_a_majority() {
 /// there: they travel for 139 ms, and wait at the leader.
 #[test]
 #[ignore = "slow"]
-fn frequent_reads_share_confirmations_of_the_leader() {
-    for (from, travel, confirmation) in [("r1", 0.0, 11.0), ("r3", 0.0, 80.0), ("r5", 139.0, 11.0)]
-    {
-        let text = five_sites(
+fn read_index_batches_confirmations() {
+    for (from, rtt, confirmation) in [("r1", 0.0, 11.0), ("r3", 0.0, 80.0), ("r5", 139.0, 11.0)] {
+        let text = five_locations(
             "r1 r2 r3",
             "consensus = { leader = 'r1', reads = 'read-index' }",
         )
         .clients("users", from, "arrivals.poisson = '1000/s'")
         .clients("others", "r4 r5", "arrivals.poisson = '0/s'");
-        let found = run(&text.text());
+        let result = run(&text.text());
 
-        for (statistic, share) in [("mean", 0.5), ("p95", 0.95)] {
-            let expected = (travel + confirmation * (1.0 + share)) / 1e3;
-            agrees_in_resolution(
+        for (statistic, q) in [("mean", 0.5), ("p95", 0.95)] {
+            let expected = (rtt + confirmation * (1.0 + q)) / 1e3;
+            agrees_within_resolution(
                 &format!("{statistic} from {from}"),
-                found.read("latency", statistic),
+                result.read("latency", statistic),
                 expected,
             );
         }
@@ -235,8 +234,8 @@ fn frequent_reads_share_confirmations_of_the_leader() {
 /// Rare reads at the leader r1 wait for the confirmations that frequent reads from r5 request
 /// there.
 #[test]
-fn all_reads_at_the_leader_share_its_confirmations() {
-    let text = five_sites(
+fn local_and_remote_reads_share_confirmations() {
+    let text = five_locations(
         "r1 r2 r3",
         "consensus = { leader = 'r1', reads = 'read-index' }",
     )
@@ -250,33 +249,33 @@ fn all_reads_at_the_leader_share_its_confirmations() {
             && row.metric() == MetricName::Latency
             && row.stat() == Stat::Mean
     });
-    agrees_in_resolution("mean", at_leader.unwrap().estimate, 0.011 * 1.5);
+    agrees_within_resolution("mean", at_leader.unwrap().estimate, 0.011 * 1.5);
 }
 
 /// After half a second without a response, the next read repeats the request. The response to the
 /// first request still ends the confirmation, so no read takes longer than two confirmations of
 /// 600 ms.
 #[test]
-fn slow_confirmations_of_the_leader_end() {
-    let text = five_sites(
+fn slow_confirmation_completes_despite_resend() {
+    let text = five_locations(
         "r1 r2 r3",
         "consensus = { leader = 'r1', reads = 'read-index' }",
     )
     .network("rtt.constant = '600ms'")
     .clients("users", "r1", "arrivals.poisson = '100/s'");
-    let found = run(&text.text());
+    let result = run(&text.text());
     assert!(
-        found.read("latency", "max").value <= 1.2,
+        result.read("latency", "max").value <= 1.2,
         "{:?}",
-        found.read("latency", "max")
+        result.read("latency", "max")
     );
-    assert!(found.read("latency", "mean").value >= 0.6);
+    assert!(result.read("latency", "mean").value >= 0.6);
 }
 
 /// With a single replica, reads and writes take its round trip of 69 ms.
 #[test]
-fn operations_take_the_round_trip_of_a_single_replica() {
-    let text = five_sites("r3", "single = {}")
+fn single_replica_latency_equals_rtt() {
+    let text = five_locations("r3", "single = {}")
         .clients(
             "users",
             "r1",
@@ -284,14 +283,14 @@ fn operations_take_the_round_trip_of_a_single_replica() {
         )
         .clients("others", "r2 r4 r5", "arrivals.poisson = '0/s'");
 
-    let found = run(&text.text());
-    assert_eq!(found.read("latency", "max").value, 0.069);
-    assert_eq!(found.write("latency", "max").value, 0.069);
+    let result = run(&text.text());
+    assert_eq!(result.read("latency", "max").value, 0.069);
+    assert_eq!(result.write("latency", "max").value, 0.069);
 }
 
 /// A write passes four replicas, each 10 ms apart, in 30 ms.
 #[test]
-fn a_propagation_of_constant_delays_is_their_longest() {
+fn chain_propagation_sums_hop_delays() {
     let text = scenario()
         .times("0s", "100s")
         .network("rtt.constant = '20ms'")
@@ -306,6 +305,6 @@ fn a_propagation_of_constant_delays_is_their_longest() {
             "a b c d",
             "arrivals.poisson = '5/s', mix = { read = 1, write = 1 }",
         );
-    let found = run(&text.text());
-    agrees_in_resolution("three in a row", found.read("staleness", "mean"), 0.030);
+    let result = run(&text.text());
+    agrees_within_resolution("three in a row", result.read("staleness", "mean"), 0.030);
 }

@@ -13,7 +13,9 @@
 
 use edgelag_sim::Execution;
 use edgelag_sim::oracle::Cause;
-use edgelag_test_support::lab::{Finding, agrees, agrees_but_for, agrees_within, run, run_by};
+use edgelag_test_support::lab::{
+    CaseResult, agrees, agrees_with_slack, agrees_within, run, run_with_execution,
+};
 use edgelag_test_support::scenario_text::ScenarioText;
 
 use super::edge_and_origin;
@@ -22,36 +24,36 @@ use super::edge_and_origin;
 const NETWORK: &str = "rtt.constant = '0s', link = [{ from = ['origin'], to = ['edge'], legs = { \
                        request = '250ms' } }]";
 
-fn purged(duration: &str, purge: &str, reads: &str, writes: &str) -> ScenarioText {
+fn purge_scenario(duration: &str, purge: &str, read_rate: &str, write_rate: &str) -> ScenarioText {
     edge_and_origin(
         duration,
         &format!("ttl = '10000000s', purge = {{ {purge} }}"),
     )
     .network(NETWORK)
-    .readers("edge", reads)
-    .writers("origin", writes)
+    .readers("edge", read_rate)
+    .writers("origin", write_rate)
 }
 
 /// λ = 2, μ = 0.2 and δ = 1, of which 0.75 is the delay of the purge itself.
-fn by_key(more: &str) -> Finding {
-    let purge = format!("by = 'key', delay.constant = '750ms'{more}");
-    run(&purged("200000s", &purge, "2/s", "0.2/s").text())
+fn run_purge_by_key(extra_fields: &str) -> CaseResult {
+    let purge = format!("by = 'key', delay.constant = '750ms'{extra_fields}");
+    run(&purge_scenario("200000s", &purge, "2/s", "0.2/s").text())
 }
 
 /// p = 0. Each write sends one message, to the only location with readers.
 #[test]
 #[ignore = "slow"]
-fn reads_are_stale_until_a_purge_by_key_arrives() {
+fn reads_are_stale_until_purge_arrives() {
     for lease in ["", ", lease = true"] {
-        let found = by_key(lease);
-        found.assert_reads("stale_rate", "rate", 0.149_854_524_529_254_85);
-        found.assert_reads("hit_ratio", "rate", 0.909_090_909_090_909_1);
-        agrees("purges", found.write("edge_purges", "rate"), 0.2);
+        let result = run_purge_by_key(lease);
+        result.assert_reads("stale_rate", "rate", 0.149_854_524_529_254_85);
+        result.assert_reads("hit_ratio", "rate", 0.909_090_909_090_909_1);
+        agrees("purges", result.write("edge_purges", "rate"), 0.2);
 
         // No read is overdue by more than the time of a purge.
         assert!(
-            found
-                .each(|tally| tally.overdue.max())
+            result
+                .per_trial(|counters| counters.overdue.max())
                 .all(|longest| longest <= Some(1_000_000_000))
         );
     }
@@ -62,15 +64,15 @@ fn reads_are_stale_until_a_purge_by_key_arrives() {
 #[test]
 #[ignore = "slow"]
 fn lost_purges_leave_stale_entries() {
-    let found = by_key(", loss = '10%'");
-    found.assert_reads("stale_rate", "rate", 0.215_389_791_664_892_22);
-    found.assert_reads("hit_ratio", "rate", 0.917_431_192_660_550_4);
+    let result = run_purge_by_key(", loss = '10%'");
+    result.assert_reads("stale_rate", "rate", 0.215_389_791_664_892_22);
+    result.assert_reads("hit_ratio", "rate", 0.917_431_192_660_550_4);
 
     // With no purge arriving, a warm start would simulate a whole TTL first.
-    let text = purged("200000s", "loss = 1", "2/s", "0.2/s").text();
-    let found = run(&format!("start = 'cold'\n{text}"));
-    agrees_but_for("stale", found.read("stale_rate", "rate"), 1.0, 1e-4);
-    agrees("purges", found.write("edge_purges", "rate"), 0.2);
+    let text = purge_scenario("200000s", "loss = 1", "2/s", "0.2/s").text();
+    let result = run(&format!("start = 'cold'\n{text}"));
+    agrees_with_slack("stale", result.read("stale_rate", "rate"), 1.0, 1e-4);
+    agrees("purges", result.write("edge_purges", "rate"), 0.2);
 }
 
 /// Six keys on three tags, each read twice and written μ = 0.2 times per second. Purges drop an
@@ -78,16 +80,16 @@ fn lost_purges_leave_stale_entries() {
 /// τ)δ)).
 #[test]
 #[ignore = "slow"]
-fn a_purge_by_tag_drops_keys_that_were_not_written() {
-    let text = purged(
+fn tag_purge_evicts_unwritten_keys() {
+    let text = purge_scenario(
         "40000s",
         "by.tags = 3, delay.constant = '750ms'",
         "12/s",
         "1.2/s",
     );
-    let found = run(&text.keys("count = 6, popularity = 'uniform'").text());
-    found.assert_reads("stale_rate", "rate", 0.125_330_101_084_992_68);
-    found.assert_reads("hit_ratio", "rate", 0.833_333_333_333_333_4);
+    let result = run(&text.keys("count = 6, popularity = 'uniform'").text());
+    result.assert_reads("stale_rate", "rate", 0.125_330_101_084_992_68);
+    result.assert_reads("hit_ratio", "rate", 0.833_333_333_333_333_4);
 }
 
 /// The edge serves a write immediately if it has no entry, with probability μ/(λ + μ). Otherwise it
@@ -95,14 +97,14 @@ fn a_purge_by_tag_drops_keys_that_were_not_written() {
 /// mean time is λ/(λ + μ) · (1 − exp(−μδ))/μ after the commit.
 #[test]
 #[ignore = "slow"]
-fn a_write_has_spread_when_the_next_purge_arrives() {
-    let text = purged("100000s", "delay.constant = '750ms'", "2/s", "0.2/s");
-    let found = run(&text.visibility("delays = [], writes = 1").text());
-    found.assert_reads("staleness", "mean", 0.823_951_122_372_809_9);
+fn write_becomes_visible_at_next_purge() {
+    let text = purge_scenario("100000s", "delay.constant = '750ms'", "2/s", "0.2/s");
+    let result = run(&text.visibility("delays = [], writes = 1").text());
+    result.assert_reads("staleness", "mean", 0.823_951_122_372_809_9);
 }
 
 /// The rules of a cache whose entries end only by purges.
-fn purged_tier(soft: bool, revalidation: &str) -> String {
+fn purge_only_tier(soft: bool, revalidation: &str) -> String {
     format!("ttl = '1000d', stale_while_revalidate = '{revalidation}', purge = {{ soft = {soft} }}")
 }
 
@@ -116,31 +118,32 @@ fn purged_tier(soft: bool, revalidation: &str) -> String {
 /// further reads. So nλ/μ reads between two writes include nλ/(λ + μ) or nλ/(nλ + μ) · (1 + λ/μ +
 /// (n − 1)λ/(λ + μ)) stale ones.
 #[test]
-fn a_softly_purged_upper_cache_passes_old_values_on() {
+fn soft_purged_upper_cache_refills_edge_with_stale_value() {
     const N: f64 = 4.0;
-    const READS: f64 = 1.0;
-    const WRITES: f64 = 0.1;
-    let is_read = READS / (READS + WRITES);
-    let passed_on = N * READS / (N * READS + WRITES) * (1.0 + READS / WRITES + (N - 1.0) * is_read);
+    const READ_RATE: f64 = 1.0;
+    const WRITE_RATE: f64 = 0.1;
+    let read_probability = READ_RATE / (READ_RATE + WRITE_RATE);
+    let stale_with_refill = N * READ_RATE / (N * READ_RATE + WRITE_RATE)
+        * (1.0 + READ_RATE / WRITE_RATE + (N - 1.0) * read_probability);
 
-    for (soft, at_upper, stale) in [
-        (true, "1000d", passed_on),
-        (true, "0s", N * is_read),
+    for (soft, upper_revalidation, stale_per_write) in [
+        (true, "1000d", stale_with_refill),
+        (true, "0s", N * read_probability),
         (false, "1000d", 0.0),
     ] {
-        let edge = purged_tier(soft, "1000d");
-        let upper = purged_tier(soft, at_upper);
+        let edge = purge_only_tier(soft, "1000d");
+        let upper = purge_only_tier(soft, upper_revalidation);
         let text = edge_and_origin("3000s", &edge)
             .with(&format!("cache.upper = {{ {upper}, at = ['origin'] }}"))
-            .readers("a b c d", &format!("{READS}/s"))
-            .writers("origin", &format!("{WRITES}/s"));
+            .readers("a b c d", &format!("{READ_RATE}/s"))
+            .writers("origin", &format!("{WRITE_RATE}/s"));
 
-        let found = run(&text.text());
-        let expected = stale / (N * READS / WRITES);
+        let result = run(&text.text());
+        let expected = stale_per_write / (N * READ_RATE / WRITE_RATE);
         agrees_within(
             0.02,
-            at_upper,
-            found.read("stale_rate", "rate"),
+            upper_revalidation,
+            result.read("stale_rate", "rate"),
             expected,
             0.0,
         );
@@ -153,7 +156,7 @@ fn a_softly_purged_upper_cache_passes_old_values_on() {
 /// within δ, and if there is one, all others until the next write, which the edge cache answers.
 #[test]
 #[ignore = "slow"]
-fn the_tier_that_still_has_a_purged_value_is_the_cause() {
+fn stale_read_is_attributed_to_tier_holding_old_value() {
     let text = edge_and_origin("31000s", "ttl = '1000d', purge = {}")
         .with("cache.upper = { ttl = '1000d', at = ['origin'], purge.delay.constant = '700ms' }")
         .readers("edge", "1/s")
@@ -165,25 +168,25 @@ fn the_tier_that_still_has_a_purged_value_is_the_cause() {
         .text();
 
     let q = (-0.7f64).exp();
-    for execution in [Execution::General, Execution::Direct] {
-        let found = run_by(execution, &text);
+    for execution in [Execution::Sequential, Execution::Partitioned] {
+        let result = run_with_execution(execution, &text);
         for (cause, reads) in [
             (Cause::UpperCache, q * 0.7),
             (Cause::EdgeCache, q * (1.0 - q) * 99.3),
         ] {
-            let point = found
+            let point = result
                 .curves
                 .causes
                 .iter()
                 .find(|point| point.cause == cause)
                 .expect("it occurs");
-            agrees_within(0.06, cause.name(), point.of_reads, reads / 100.0, 0.0);
+            agrees_within(0.06, cause.name(), point.read_fraction, reads / 100.0, 0.0);
         }
 
         // A second purge of the edge cache 1 s after the write ends that. Stale are the reads
         // within δ, and if there is one, those until the second purge. The upper cache always has a
         // value when the next write commits.
-        let found = run_by(
+        let result = run_with_execution(
             execution,
             &text.replace("purge = {}", "purge = { repeat_after = '1s' }"),
         );
@@ -191,10 +194,10 @@ fn the_tier_that_still_has_a_purged_value_is_the_cause() {
         agrees_within(
             0.06,
             "stale",
-            found.read("stale_rate", "rate"),
+            result.read("stale_rate", "rate"),
             expected,
             0.0,
         );
-        agrees_but_for("purges", found.write("edge_purges", "rate"), 0.02, 1e-9);
+        agrees_with_slack("purges", result.write("edge_purges", "rate"), 0.02, 1e-9);
     }
 }

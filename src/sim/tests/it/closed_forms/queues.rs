@@ -1,51 +1,51 @@
 //! Queueing results for one replica with all clients nearby, so only its servers take time. The
 //! mean service time is 1 ms; times are in milliseconds.
 
-use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, RESOLUTION, agrees_within, millis, run};
+use edgelag_stats::IntervalEstimate;
+use edgelag_test_support::lab::{CaseResult, RESOLUTION, agrees_within, millis, run};
 use edgelag_test_support::scenario_text::scenario;
 
 /// Poisson reads with `rate` per second, served by the namespace's `concurrency`.
-fn station(rate: f64, duration: u32, servers: &str) -> Finding {
+fn run_station(rate: f64, duration_secs: u32, station_config: &str) -> CaseResult {
     let text = scenario()
         .seed(11)
-        .times("2s", &format!("{duration}s"))
+        .times("2s", &format!("{duration_secs}s"))
         .keys("count = 10")
         .replicas("here", "quorum = { r = 1, w = 1 }")
-        .with(servers)
+        .with(station_config)
         .clients("users", "here", &format!("arrivals.poisson = '{rate}/s'"));
     run(&text.text())
 }
 
-const EXPONENTIAL: &str = "service.read.exponential.mean = '1ms'";
+const EXPONENTIAL_SERVICE: &str = "service.read.exponential.mean = '1ms'";
 
 /// Queues correlate successive requests, so trials vary more.
 #[track_caller]
-fn agrees(what: &str, found: Estimate, expected: f64) {
-    agrees_within(0.02, what, found, expected, 0.0);
+fn agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
+    agrees_within(0.02, label, estimate, expected, 0.0);
 }
 
 #[track_caller]
-fn agrees_in_resolution(what: &str, found: Estimate, expected: f64) {
-    agrees_within(0.02, what, found, expected, RESOLUTION * expected);
+fn agrees_in_resolution(label: &str, estimate: IntervalEstimate, expected: f64) {
+    agrees_within(0.02, label, estimate, expected, RESOLUTION * expected);
 }
 
 /// A statistic of the time in the queue.
-fn wait(found: &Finding, stat: &str) -> Estimate {
-    millis(found.site("here", "queue_wait", stat))
+fn queue_wait(result: &CaseResult, stat: &str) -> IntervalEstimate {
+    millis(result.site("here", "queue_wait", stat))
 }
 
 /// A statistic of the time in the queue and in service.
-fn latency(found: &Finding, stat: &str) -> Estimate {
-    millis(found.read("latency", stat))
+fn latency(result: &CaseResult, stat: &str) -> IntervalEstimate {
+    millis(result.read("latency", stat))
 }
 
-fn queue_length(found: &Finding) -> Estimate {
-    found.site("here", "queue_length", "mean")
+fn queue_length(result: &CaseResult) -> IntervalEstimate {
+    result.site("here", "queue_length", "mean")
 }
 
-fn utilization(found: &Finding) -> Estimate {
-    found.site("here", "utilization", "rate")
+fn utilization(result: &CaseResult) -> IntervalEstimate {
+    result.site("here", "utilization", "rate")
 }
 
 /// M/M/1 with load ρ = 0.8. The time in the system is exponential with the mean 1 / (1 − ρ). The
@@ -53,61 +53,69 @@ fn utilization(found: &Finding) -> Estimate {
 #[test]
 #[ignore = "slow"]
 fn one_server_matches_m_m_1() {
-    let found = station(800.0, 402, &format!("concurrency = 1, {EXPONENTIAL}"));
+    let result = run_station(
+        800.0,
+        402,
+        &format!("concurrency = 1, {EXPONENTIAL_SERVICE}"),
+    );
 
-    agrees("utilization", utilization(&found), 0.8);
-    agrees("share that waits", found.waits("here"), 0.8);
-    agrees("queue length", queue_length(&found), 3.2);
-    agrees("mean wait", wait(&found, "mean"), 4.0);
+    agrees("utilization", utilization(&result), 0.8);
+    agrees("share that waits", result.queued_fraction("here"), 0.8);
+    agrees("queue length", queue_length(&result), 3.2);
+    agrees("mean wait", queue_wait(&result, "mean"), 4.0);
     agrees_in_resolution(
         "p99 of the wait",
-        wait(&found, "p99"),
+        queue_wait(&result, "p99"),
         21.910_133_173_369_41,
     );
 
-    agrees("mean time", latency(&found, "mean"), 5.0);
-    agrees_in_resolution("p50", latency(&found, "p50"), 3.465_735_902_799_727);
-    agrees_in_resolution("p90", latency(&found, "p90"), 11.512_925_464_970_232);
-    agrees_in_resolution("p99", latency(&found, "p99"), 23.025_850_929_940_464);
+    agrees("mean time", latency(&result, "mean"), 5.0);
+    agrees_in_resolution("p50", latency(&result, "p50"), 3.465_735_902_799_727);
+    agrees_in_resolution("p90", latency(&result, "p90"), 11.512_925_464_970_232);
+    agrees_in_resolution("p99", latency(&result, "p99"), 23.025_850_929_940_464);
 }
 
 /// M/M/5 with load 0.8. Erlang's C formula gives the share of requests that wait.
 #[test]
 #[ignore = "slow"]
 fn five_servers_match_erlang_c() {
-    let found = station(4_000.0, 62, &format!("concurrency = 5, {EXPONENTIAL}"));
+    let result = run_station(
+        4_000.0,
+        62,
+        &format!("concurrency = 5, {EXPONENTIAL_SERVICE}"),
+    );
     let erlang_c = 0.554_112_554_112_554_1;
 
-    agrees("share that waits", found.waits("here"), erlang_c);
+    agrees("share that waits", result.queued_fraction("here"), erlang_c);
     agrees(
         "queue length",
-        queue_length(&found),
+        queue_length(&result),
         2.216_450_216_450_216_4,
     );
     // The servers can do one request per millisecond more than arrive.
-    agrees("mean wait", wait(&found, "mean"), erlang_c);
+    agrees("mean wait", queue_wait(&result, "mean"), erlang_c);
     agrees_in_resolution(
         "p99 of the wait",
-        wait(&found, "p99"),
+        queue_wait(&result, "p99"),
         4.014_782_739_385_915,
     );
 
-    agrees("mean time", latency(&found, "mean"), 1.554_112_554_112_554);
-    agrees_in_resolution("p50", latency(&found, "p50"), 1.204_394_923_580_198_7);
-    agrees_in_resolution("p99", latency(&found, "p99"), 6.079_662_524_508_263);
+    agrees("mean time", latency(&result, "mean"), 1.554_112_554_112_554);
+    agrees_in_resolution("p50", latency(&result, "p50"), 1.204_394_923_580_198_7);
+    agrees_in_resolution("p99", latency(&result, "p99"), 6.079_662_524_508_263);
 }
 
 /// M/M/5/5: requests never wait, and are rejected if all five servers are busy (Erlang B).
 #[test]
-fn servers_without_a_queue_match_erlang_b() {
-    let servers = format!("concurrency = 5, queue = 0, {EXPONENTIAL}");
-    let found = station(4_000.0, 12, &servers);
+fn loss_system_matches_erlang_b() {
+    let servers = format!("concurrency = 5, queue = 0, {EXPONENTIAL_SERVICE}");
+    let result = run_station(4_000.0, 12, &servers);
     let erlang_b = 0.199_066_874_027_993_78;
 
-    agrees("refused", found.read("error_rate", "overloaded"), erlang_b);
-    let refused_there = found.site("here", "queue_rejections", "rate");
-    agrees("refused there", refused_there, erlang_b);
-    agrees("mean time", latency(&found, "mean"), 1.0);
+    agrees("refused", result.read("error_rate", "overloaded"), erlang_b);
+    let station_rejections = result.site("here", "queue_rejections", "rate");
+    agrees("refused there", station_rejections, erlang_b);
+    agrees("mean time", latency(&result, "mean"), 1.0);
 }
 
 /// M/G/1 with load 0.7: the mean wait follows the Pollaczek-Khinchine formula for any distribution.
@@ -131,15 +139,19 @@ fn mean_waits_match_pollaczek_khinchine() {
         (lognormal, 3.171_328_799_868_885_3),
         (&mixture, 5.833_333_333_333_332),
     ] {
-        let found = station(
+        let result = run_station(
             700.0,
             252,
             &format!("concurrency = 1, service = {{ {distribution} }}"),
         );
-        agrees(distribution, wait(&found, "mean"), mean_wait);
-        agrees("share that waits", found.waits("here"), 0.7);
+        agrees(distribution, queue_wait(&result, "mean"), mean_wait);
+        agrees("share that waits", result.queued_fraction("here"), 0.7);
         if distribution == constant {
-            agrees_in_resolution("p99 of M/D/1", wait(&found, "p99"), 6.485_499_428_958_139);
+            agrees_in_resolution(
+                "p99 of M/D/1",
+                queue_wait(&result, "p99"),
+                6.485_499_428_958_139,
+            );
         }
     }
 }
@@ -148,39 +160,41 @@ fn mean_waits_match_pollaczek_khinchine() {
 /// requests finds it full.
 #[test]
 #[ignore = "slow"]
-fn a_full_queue_rejects_requests() {
-    let found = station(
+fn full_queue_rejects_requests() {
+    let result = run_station(
         900.0,
         102,
-        &format!("concurrency = 1, queue = 4, {EXPONENTIAL}"),
+        &format!("concurrency = 1, queue = 4, {EXPONENTIAL_SERVICE}"),
     );
-    let refused = found.read("error_rate", "overloaded");
-    let answered = found.read("throughput", "rate");
+    let rejection_rate = result.read("error_rate", "overloaded");
+    let throughput = result.read("throughput", "rate");
 
-    agrees("refused", refused, 0.126_022_549_988_368_6);
-    agrees("answered", answered, 786.579_705_010_468_3);
-    agrees("mean time", latency(&found, "mean"), 2.790_285_951_503_016);
+    agrees("refused", rejection_rate, 0.126_022_549_988_368_6);
+    agrees("answered", throughput, 786.579_705_010_468_3);
+    agrees("mean time", latency(&result, "mean"), 2.790_285_951_503_016);
 }
 
 /// M/G/∞: the mean number in service is the arrival rate times the mean service time, for any
 /// distribution. Requests never wait.
 #[test]
 #[ignore = "slow"]
-fn requests_do_not_wait_for_free_servers() {
+fn ample_servers_match_m_g_infinity() {
     for distribution in [
         r#"constant = "2s""#,
         r#"lognormal = { median = "1213061319ns", sigma = 1 }"#,
     ] {
         let servers = format!("concurrency = 1000, service.read = {{ {distribution} }}");
-        let found = station(3.0, 20_002, &servers);
+        let result = run_station(3.0, 20_002, &servers);
 
-        let share = utilization(&found);
-        let busy_servers = Estimate {
-            value: share.value * 1000.0,
-            interval: share.interval.map(|(lo, hi)| (lo * 1000.0, hi * 1000.0)),
-            ..share
+        let busy_fraction = utilization(&result);
+        let busy_servers = IntervalEstimate {
+            value: busy_fraction.value * 1000.0,
+            interval: busy_fraction
+                .interval
+                .map(|(lo, hi)| (lo * 1000.0, hi * 1000.0)),
+            ..busy_fraction
         };
         agrees(distribution, busy_servers, 6.0);
-        assert_eq!(wait(&found, "mean").value, 0.0);
+        assert_eq!(queue_wait(&result, "mean").value, 0.0);
     }
 }

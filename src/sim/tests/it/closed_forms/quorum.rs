@@ -2,11 +2,11 @@
 
 use edgelag_model::workload::OpKind;
 use edgelag_test_support::lab::{
-    RESOLUTION, TRIALS, agrees, agrees_in_resolution, agrees_within, millis, run,
+    RESOLUTION, TRIALS, agrees, agrees_within, agrees_within_resolution, millis, run,
 };
 use edgelag_test_support::scenario_text::scenario;
 
-use super::names;
+use super::location_names;
 
 /// Clients at their coordinator `hub` begin one operation per second. Each waits for `k` of the
 /// replicas `r1` to `rn`.
@@ -36,18 +36,18 @@ impl Quorum<'_> {
             .seed(20)
             .times("0s", &format!("{}s", self.operations / TRIALS))
             .network(self.network)
-            .replicas(&names("r", n), &policy)
+            .replicas(&location_names("r", n), &policy)
             .clients("clients", "hub", &clients);
 
-        let found = run(&text.text());
+        let result = run(&text.text());
         agrees(
             "mean",
-            millis(found.metric(operation, "latency", "mean")),
+            millis(result.metric(operation, "latency", "mean")),
             mean,
         );
         for &(stat, expected) in percentiles {
-            let latency = millis(found.metric(operation, "latency", stat));
-            agrees_in_resolution(stat, latency, expected);
+            let latency = millis(result.metric(operation, "latency", stat));
+            agrees_within_resolution(stat, latency, expected);
         }
     }
 }
@@ -57,7 +57,7 @@ impl Quorum<'_> {
 /// §2.1).
 #[test]
 #[ignore = "slow"]
-fn the_second_of_three_exponential() {
+fn two_of_three_with_exponential_rtts() {
     let quorum = Quorum {
         operation: "read",
         k: 2,
@@ -79,7 +79,7 @@ fn the_second_of_three_exponential() {
 /// 100)/2 = 38.0 ms instead of 46.1 ms, as derived for the hedged reads of clients in
 /// `failures.rs`.
 #[test]
-fn a_second_request_after_a_percentile_shortens_the_tail() {
+fn speculative_retry_reduces_tail_latency() {
     let text = scenario()
         .seed(4)
         .times("20s", "50s")
@@ -91,9 +91,9 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
         )
         .readers("hub", "100/s");
 
-    let wait = 10.0 * f64::ln(20.0);
-    let last = 10.0 * f64::ln(100.0);
-    let expected = f64::midpoint(wait, last);
+    let hedge_delay = 10.0 * f64::ln(20.0);
+    let unhedged_p99 = 10.0 * f64::ln(100.0);
+    let expected = f64::midpoint(hedge_delay, unhedged_p99);
 
     // The standard deviation of the quantile after 2,000 reads.
     let slack = RESOLUTION * expected + 10.0 * (0.05f64 * 0.95 / 2_000.0).sqrt() / 0.05 / 2.0;
@@ -104,7 +104,7 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
 /// The 3rd of 5 by the same formulas, for writes.
 #[test]
 #[ignore = "slow"]
-fn the_third_of_five_exponential() {
+fn three_of_five_with_exponential_rtts() {
     let quorum = Quorum {
         operation: "write",
         k: 3,
@@ -135,8 +135,8 @@ fn lognormal_responses(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
 /// count of their distribution functions, integrated numerically.
 #[test]
 #[ignore = "slow"]
-fn the_third_of_five_that_differ() {
-    let trips = [
+fn three_of_five_with_heterogeneous_rtts() {
+    let rtts = [
         (5.0, 0.3),
         (40.0, 0.3),
         (80.0, 0.4),
@@ -147,7 +147,7 @@ fn the_third_of_five_that_differ() {
         operation: "read",
         k: 3,
         n: 5,
-        network: &lognormal_responses("read_response", &trips),
+        network: &lognormal_responses("read_response", &rtts),
         operations: 1_000_000,
     };
     let percentiles = [
@@ -161,13 +161,13 @@ fn the_third_of_five_that_differ() {
 /// The 2nd of 3 acknowledgments with different parameters, by the same integral.
 #[test]
 #[ignore = "slow"]
-fn the_second_of_three_that_differ() {
-    let trips = [(1.0, 0.2), (12.0, 0.5), (35.0, 0.5)];
+fn two_of_three_with_heterogeneous_rtts() {
+    let rtts = [(1.0, 0.2), (12.0, 0.5), (35.0, 0.5)];
     let quorum = Quorum {
         operation: "write",
         k: 2,
         n: 3,
-        network: &lognormal_responses("write_ack", &trips),
+        network: &lognormal_responses("write_ack", &rtts),
         operations: 1_000_000,
     };
     let percentiles = [
@@ -182,7 +182,7 @@ fn the_second_of_three_that_differ() {
 /// with 1 − (0.1 exp(−0.2t) − 0.2 exp(−0.1t))/(0.1 − 0.2), and a binomial tail counts them.
 #[test]
 #[ignore = "slow"]
-fn a_round_trip_is_the_sum_of_two_legs() {
+fn rtt_sums_both_legs() {
     let quorum = Quorum {
         operation: "read",
         k: 2,
@@ -203,7 +203,7 @@ fn a_round_trip_is_the_sum_of_two_legs() {
 /// mean is the 10th harmonic number over 0.05, the 99th percentile −ln(1 − 0.99^(1/10))/0.05.
 #[test]
 #[ignore = "slow"]
-fn a_write_to_all_waits_for_the_last_of_ten() {
+fn write_to_all_waits_for_slowest_replica() {
     let quorum = Quorum {
         operation: "write",
         k: 10,
@@ -217,7 +217,7 @@ fn a_write_to_all_waits_for_the_last_of_ten() {
 /// A leader with round trips of 0, 11, 69, 78 and 139 ms commits with a majority at the third
 /// smallest, to the nanosecond, and with all of them at the greatest.
 #[test]
-fn constant_round_trips_to_the_nanosecond() {
+fn constant_rtts_yield_exact_latency() {
     let quorum = |w: u32| format!("quorum = {{ r = 1, w = {w}, coordinator.at = 'r1' }}");
     let backups = |mode: &str| format!("primary-backup = {{ primary = 'r1', mode = {mode} }}");
     let settings = [
@@ -236,10 +236,10 @@ fn constant_round_trips_to_the_nanosecond() {
             .replicas("r1 r2 r3 r4 r5", &replication)
             .visibility("")
             .clients("clients", "r1", "arrivals.every = '1s', mix.write = 1");
-        let found = run(&text.text());
+        let result = run(&text.text());
         let nanos = (seconds * 1e9) as u64;
-        let extremes = found.each(|tally| {
-            let latency = &tally.all.op(OpKind::Write).latency;
+        let extremes = result.per_trial(|counters| {
+            let latency = &counters.all.op(OpKind::Write).latency;
             (latency.count(), latency.min(), latency.max())
         });
         let extremes: Vec<_> = extremes.collect();
@@ -252,7 +252,7 @@ fn constant_round_trips_to_the_nanosecond() {
 
         for stat in ["p50", "p99.9", "max"] {
             assert_eq!(
-                found.write("latency", stat).value,
+                result.write("latency", stat).value,
                 seconds,
                 "{replication}: {stat}"
             );

@@ -19,7 +19,7 @@ use super::{edge_and_origin, random_quorums};
 /// from then on. An entry exists in 30 of 31 cases, so the old value lasts 30/31 · T/2 on average.
 #[test]
 #[ignore = "slow"]
-fn a_user_misses_its_own_write_behind_a_ttl() {
+fn ttl_cache_violates_read_your_writes() {
     for (after, expected) in [
         ("constant = '10s'", 0.806_451_612_903_225_8),
         ("exponential.mean = '10s'", 0.806_851_411_641_397_7),
@@ -32,17 +32,17 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
             .visibility("delays = [], writes = 1")
             .readers("edge", "0.4/s")
             .clients("writers", "origin", &writers);
-        let found = run(&text.text());
+        let result = run(&text.text());
         agrees(
             after,
-            found.read("read_your_writes_violations", "rate"),
+            result.read("read_your_writes_violations", "rate"),
             expected,
         );
-        agrees("missed", found.missed_own_writes(), expected);
+        agrees("missed", result.missed_own_writes(), expected);
 
-        let mean = found.read("staleness", "mean");
+        let mean = result.read("staleness", "mean");
         agrees_within(0.01, "stale for", mean, 30.0 / 31.0 * 30.0, 0.0);
-        found.assert_reads("hit_ratio", "rate", 30.0 / 31.0);
+        result.assert_reads("hit_ratio", "rate", 30.0 / 31.0);
     }
 }
 
@@ -51,12 +51,12 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
 /// write once a second, the user every 4 s.
 #[test]
 #[ignore = "slow"]
-fn a_user_misses_its_own_write_at_random_quorums() {
+fn random_quorums_violate_read_your_writes() {
     struct Example {
         n: usize,
         r: usize,
         w: usize,
-        further: u32,
+        intervening_writes: u32,
         expected: f64,
     }
     let examples = [
@@ -64,14 +64,14 @@ fn a_user_misses_its_own_write_at_random_quorums() {
             n: 3,
             r: 1,
             w: 1,
-            further: 2,
+            intervening_writes: 2,
             expected: 0.296_296_296_296_296_3,
         },
         Example {
             n: 5,
             r: 2,
             w: 2,
-            further: 0,
+            intervening_writes: 0,
             expected: 0.3,
         },
     ];
@@ -80,12 +80,13 @@ fn a_user_misses_its_own_write_at_random_quorums() {
         n,
         r,
         w,
-        further,
+        intervening_writes,
         expected,
     } in examples
     {
-        let steps =
-            format!("steps = [{{ write = 'store' }}, {{ read = 'store', after = '{further}s' }}]");
+        let steps = format!(
+            "steps = [{{ write = 'store' }}, {{ read = 'store', after = '{intervening_writes}s' }}]"
+        );
         let text = random_quorums(n, r, w)
             .times("0s", "120000s")
             .clients(
@@ -95,11 +96,11 @@ fn a_user_misses_its_own_write_at_random_quorums() {
             )
             .clients("others", "hub", "arrivals.every = '1s', mix.write = 1");
 
-        let found = run(&text.text());
-        let label = format!("N = {n}, R = {r}, W = {w}, {further} further writes");
+        let result = run(&text.text());
+        let label = format!("N = {n}, R = {r}, W = {w}, {intervening_writes} further writes");
         agrees(
             &label,
-            found.read("read_your_writes_violations", "rate"),
+            result.read("read_your_writes_violations", "rate"),
             expected,
         );
     }
@@ -110,7 +111,7 @@ fn a_user_misses_its_own_write_at_random_quorums() {
 /// ratio of write and read rates).
 #[test]
 #[ignore = "slow"]
-fn monotonic_reads_fail_at_random_quorums() {
+fn random_quorums_violate_monotonic_reads() {
     let text = random_quorums(3, 1, 1)
         .times("0s", "120000s")
         .clients(
@@ -121,46 +122,48 @@ fn monotonic_reads_fail_at_random_quorums() {
         .clients("others", "hub", "arrivals.every = '1s', mix.write = 1");
 
     let scenario = load(&text.text());
-    let counts: Vec<(u64, u64)> = (0..20).map(|trial| regressed(&scenario, trial)).collect();
+    let counts: Vec<(u64, u64)> = (0..20)
+        .map(|trial| count_regressions(&scenario, trial))
+        .collect();
     agrees(
         "monotonic reads",
-        stats::share(&counts, u64::MAX).expect("there are reads"),
+        stats::fraction_with_interval(&counts, u64::MAX).expect("there are reads"),
         0.296_296_296_296_296_3,
     );
 }
 
 /// Among reads that follow a read of the newest version: those that return an older one, and all.
-fn regressed(scenario: &Scenario, trial: u32) -> (u64, u64) {
+fn count_regressions(scenario: &Scenario, trial: u32) -> (u64, u64) {
     let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
-    let violated = history.violations();
+    let violations = history.violations();
     let History { records, .. } = history;
 
     let mut newest = 0;
-    let mut knows_newest = false;
-    let mut older = 0;
-    let mut all = 0;
-    for (record, violated) in records.iter().zip(violated) {
-        if record.writes() {
+    let mut saw_newest = false;
+    let mut regressions = 0;
+    let mut reads = 0;
+    for (record, violated) in records.iter().zip(violations) {
+        if record.is_write() {
             newest = record.version().number();
             continue;
         }
 
-        if knows_newest {
-            all += 1;
+        if saw_newest {
+            reads += 1;
             if violated.contains(Guarantee::MonotonicReads) {
-                older += 1;
+                regressions += 1;
             }
         }
-        knows_newest = record.version().number() == newest && newest > 0;
+        saw_newest = record.version().number() == newest && newest > 0;
     }
 
-    (older, all)
+    (regressions, reads)
 }
 
 /// Without writes no entry is older than a session token, so the cache hits as without tokens:
 /// λT/(1 + λT), here for λ = 0.5/s and T = 10 s.
 #[test]
-fn tokens_leave_caches_in_use() {
+fn session_tokens_do_not_bypass_cache() {
     let text = scenario()
         .seed(20)
         .times("0s", "2000s")

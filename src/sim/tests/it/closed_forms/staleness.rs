@@ -4,85 +4,115 @@
 //! by integration over the cycle in `ttl`.
 
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::NamespaceTally;
+use edgelag_sim::counters::NamespaceCounters;
 use edgelag_sim::oracle::Cause;
-use edgelag_test_support::lab::{Finding, agrees, agrees_but_for, reads, run};
+use edgelag_test_support::lab::{CaseResult, agrees, agrees_with_slack, reads, run};
 use edgelag_test_support::scenario_text::scenario;
 
 use super::edge_and_origin;
 
 /// A setting with instant fetches, and its expected values. Times are in seconds, rates per second.
-struct Known {
+struct TtlExample {
     duration: u32,
     ttl: f64,
     read_rate: f64,
     write_rate: f64,
-    stale: f64,
-    stale_of_hits: f64,
-    hit: f64,
+    stale_rate: f64,
+    stale_rate_given_hit: f64,
+    hit_ratio: f64,
     mean_lag: f64,
-    mean_overdue_of_hits: f64,
-    mean_overdue_of_stale: f64,
+    mean_stale_by_given_hit: f64,
+    mean_stale_by_given_stale: f64,
     /// P(lag = 0), P(lag = 1), …
-    lag: [f64; 6],
+    lag_pmf: [f64; 6],
     /// Pairs of s and P(overdue > s) over all reads.
-    overdue: [(f64, f64); 3],
+    stale_by_tail: [(f64, f64); 3],
 }
 
-fn assert_instant_fetches(known: &Known) {
+fn assert_matches_example(example: &TtlExample) {
     let text = edge_and_origin(
-        &format!("{}s", known.duration),
-        &format!("ttl = '{}s'", known.ttl),
+        &format!("{}s", example.duration),
+        &format!("ttl = '{}s'", example.ttl),
     )
-    .readers("edge", &format!("{}/s", known.read_rate))
-    .writers("origin", &format!("{}/s", known.write_rate));
-    let found = run(&text.text());
-    found.assert_reads("stale_rate", "rate", known.stale);
+    .readers("edge", &format!("{}/s", example.read_rate))
+    .writers("origin", &format!("{}/s", example.write_rate));
+    let result = run(&text.text());
+    result.assert_reads("stale_rate", "rate", example.stale_rate);
 
-    let checked = |tally: &NamespaceTally| tally.all.op(OpKind::Read).checked;
-    let of_hits = found.share(|tally| (checked(tally).stale, tally.all.first.hits));
-    agrees("stale of hits", of_hits, known.stale_of_hits);
-    found.assert_reads("hit_ratio", "rate", known.hit);
-    found.assert_reads("behind", "mean", known.mean_lag);
+    let checked = |counters: &NamespaceCounters| counters.all.op(OpKind::Read).checked;
+    let stale_rate_given_hit =
+        result.fraction(|counters| (checked(counters).stale, counters.all.first.hits));
+    agrees(
+        "stale of hits",
+        stale_rate_given_hit,
+        example.stale_rate_given_hit,
+    );
+    result.assert_reads("hit_ratio", "rate", example.hit_ratio);
+    result.assert_reads("behind", "mean", example.mean_lag);
 
-    let of_hits = found.ratio(|tally| (checked(tally).overdue as f64 / 1e9, tally.all.first.hits));
-    agrees("mean overdue of hits", of_hits, known.mean_overdue_of_hits);
+    let mean_stale_by = result.ratio(|counters| {
+        (
+            checked(counters).overdue as f64 / 1e9,
+            counters.all.first.hits,
+        )
+    });
+    agrees(
+        "mean overdue of hits",
+        mean_stale_by,
+        example.mean_stale_by_given_hit,
+    );
     agrees(
         "mean overdue of stale",
-        found.ratio(|tally| (checked(tally).overdue as f64 / 1e9, checked(tally).stale)),
-        known.mean_overdue_of_stale,
+        result.ratio(|counters| {
+            (
+                checked(counters).overdue as f64 / 1e9,
+                checked(counters).stale,
+            )
+        }),
+        example.mean_stale_by_given_stale,
     );
 
-    lag(&found, &known.lag);
-    for &(seconds, share) in &known.overdue {
+    assert_lag_distribution(&result, &example.lag_pmf);
+    for &(seconds, fraction) in &example.stale_by_tail {
         // The point lies in a bucket 0.1% wide, and the density is below 1.2/T times the share of
         // hits.
-        let density = 1.2 * known.hit / known.ttl;
+        let density = 1.2 * example.hit_ratio / example.ttl;
         let slack = 0.001 * seconds * density;
-        agrees_but_for("overdue", found.overdue_by(seconds), share, slack);
+        agrees_with_slack("overdue", result.stale_by(seconds), fraction, slack);
     }
 
-    let last = found.curves.overdue.last().expect("there are stale reads");
+    let last = result
+        .curves
+        .stale_by
+        .last()
+        .expect("there are stale reads");
     assert_eq!(last.estimate.value, 1.0);
 
-    let first = found.curves.causes[0];
+    let first = result.curves.causes[0];
     assert_eq!(first.cause, Cause::EdgeCache);
-    assert_eq!(first.of_stale.map(|share| share.value), Some(1.0));
+    assert_eq!(
+        first.stale_read_fraction.map(|fraction| fraction.value),
+        Some(1.0)
+    );
 }
 
 /// Compares the distribution of missed versions with P(lag = 0), P(lag = 1), …
-fn lag(found: &Finding, known: &[f64]) {
-    let mut more = 1.0;
-    for (versions, share) in known.iter().enumerate() {
-        more -= share;
+fn assert_lag_distribution(result: &CaseResult, pmf: &[f64]) {
+    let mut tail = 1.0;
+    for (versions, fraction) in pmf.iter().enumerate() {
+        tail -= fraction;
         agrees(
             &format!("lag > {versions}"),
-            found.behind_by(versions + 1),
-            more,
+            result.behind_by(versions + 1),
+            tail,
         );
-        let exactly =
-            found.share(|tally| (tally.all.behind_by(versions), tally.all.behind_up_to(100)));
-        agrees(&format!("lag = {versions}"), exactly, *share);
+        let point_mass = result.fraction(|counters| {
+            (
+                counters.all.behind_by(versions),
+                counters.all.behind_up_to(100),
+            )
+        });
+        agrees(&format!("lag = {versions}"), point_mass, *fraction);
     }
 }
 
@@ -90,19 +120,19 @@ fn lag(found: &Finding, known: &[f64]) {
 /// with λ = 0.5, μ = 0.05, T = 60.
 #[test]
 #[ignore = "slow"]
-fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
-    assert_instant_fetches(&Known {
+fn long_ttl_staleness_matches_closed_form() {
+    assert_matches_example(&TtlExample {
         duration: 8_000_000,
         ttl: 60.0,
         read_rate: 0.5,
         write_rate: 0.05,
-        stale: 0.661_221_634_957_375_5,
-        stale_of_hits: 0.683_262_356_122_621_3,
-        hit: 0.967_741_935_483_871,
+        stale_rate: 0.661_221_634_957_375_5,
+        stale_rate_given_hit: 0.683_262_356_122_621_3,
+        hit_ratio: 0.967_741_935_483_871,
         mean_lag: 1.451_612_903_225_806_5,
-        mean_overdue_of_hits: 16.334_752_877_547_572,
-        mean_overdue_of_stale: 23.906_999_604_433_153,
-        lag: [
+        mean_stale_by_given_hit: 16.334_752_877_547_572,
+        mean_stale_by_given_stale: 23.906_999_604_433_153,
+        lag_pmf: [
             0.338_778_365_042_624_5,
             0.258_339_266_622_111_04,
             0.186_067_715_765_534_38,
@@ -110,7 +140,7 @@ fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
             0.059_592_501_766_525_12,
             0.027_070_303_881_065_638,
         ],
-        overdue: [
+        stale_by_tail: [
             (0.0, 0.661_221_634_957_375_5),
             (15.0, 0.437_225_556_310_278_9),
             (30.0, 0.233_267_793_596_267_68),
@@ -121,19 +151,19 @@ fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
 /// λ = 10, μ = 1, T = 1.
 #[test]
 #[ignore = "slow"]
-fn a_short_ttl_makes_one_third_of_the_reads_stale() {
-    assert_instant_fetches(&Known {
+fn short_ttl_staleness_matches_closed_form() {
+    assert_matches_example(&TtlExample {
         duration: 60_000,
         ttl: 1.0,
         read_rate: 10.0,
         write_rate: 1.0,
-        stale: 0.334_435_855_610_402_1,
-        stale_of_hits: 0.367_879_441_171_442_33,
-        hit: 0.909_090_909_090_909_1,
+        stale_rate: 0.334_435_855_610_402_1,
+        stale_rate_given_hit: 0.367_879_441_171_442_33,
+        hit_ratio: 0.909_090_909_090_909_1,
         mean_lag: 0.454_545_454_545_454_53,
-        mean_overdue_of_hits: 0.132_120_558_828_557_67,
-        mean_overdue_of_stale: 0.359_140_914_229_522_55,
-        lag: [
+        mean_stale_by_given_hit: 0.132_120_558_828_557_67,
+        mean_stale_by_given_stale: 0.359_140_914_229_522_55,
+        lag_pmf: [
             0.665_564_144_389_597_9,
             0.240_219_197_870_104_8,
             0.073_001_270_064_903_8,
@@ -141,7 +171,7 @@ fn a_short_ttl_makes_one_third_of_the_reads_stale() {
             0.003_327_133_479_403_375_4,
             0.000_540_168_015_983_357_3,
         ],
-        overdue: [
+        stale_by_tail: [
             (0.0, 0.334_435_855_610_402_1),
             (0.25, 0.202_151_411_582_740_6),
             (0.5, 0.096_846_054_284_212_2),
@@ -150,7 +180,7 @@ fn a_short_ttl_makes_one_third_of_the_reads_stale() {
 }
 
 /// λ = 2 and μ = 0.2.
-fn with_legs(cache: &str, legs: &str) -> Finding {
+fn run_with_legs(cache: &str, legs: &str) -> CaseResult {
     let text = edge_and_origin("400000s", cache)
         .network(&format!("legs = {{ {legs} }}"))
         .readers("edge", "2/s")
@@ -163,12 +193,12 @@ fn with_legs(cache: &str, legs: &str) -> Finding {
 /// of the reads are stale.
 #[test]
 #[ignore = "slow"]
-fn constant_delays_of_a_fetch_change_the_stale_share() {
-    let found = with_legs("ttl = '5s'", "request = '50ms', response = '80ms'");
-    found.assert_reads("stale_rate", "rate", 0.335_737_307_765_086_65);
+fn stale_rate_with_constant_fetch_delay() {
+    let result = run_with_legs("ttl = '5s'", "request = '50ms', response = '80ms'");
+    result.assert_reads("stale_rate", "rate", 0.335_737_307_765_086_65);
     agrees(
         "to the origin",
-        found.origin_fraction(),
+        result.origin_fraction(),
         0.088_809_946_714_031_97,
     );
 }
@@ -176,25 +206,25 @@ fn constant_delays_of_a_fetch_change_the_stale_share() {
 /// The same with the TTL counted from the time the origin was read: λI(T)/(1 + λ(d1 + T)).
 #[test]
 #[ignore = "slow"]
-fn a_ttl_from_the_origin_read_gives_fewer_stale_reads() {
-    let found = with_legs(
+fn ttl_from_origin_lowers_stale_rate() {
+    let result = run_with_legs(
         "ttl = '5s', ttl_from = 'origin'",
         "request = '50ms', response = '80ms'",
     );
-    found.assert_reads("stale_rate", "rate", 0.331_422_919_974_272_37);
+    result.assert_reads("stale_rate", "rate", 0.331_422_919_974_272_37);
 }
 
 /// Exponential legs with means m1 = 0.1 and m2 = 0.2: λ(T + m2 − (1 − exp(−μT)/(1 + μ m2))/μ)/(1 +
 /// λ(m1 + m2 + T)).
 #[test]
 #[ignore = "slow"]
-fn random_delays_of_a_fetch_change_the_stale_share() {
+fn stale_rate_with_exponential_fetch_delay() {
     let legs = "request.exponential.mean = '100ms', response.exponential.mean = '200ms'";
-    let found = with_legs("ttl = '5s'", legs);
-    found.assert_reads("stale_rate", "rate", 0.339_422_613_703_118_7);
+    let result = run_with_legs("ttl = '5s'", legs);
+    result.assert_reads("stale_rate", "rate", 0.339_422_613_703_118_7);
     agrees(
         "to the origin",
-        found.origin_fraction(),
+        result.origin_fraction(),
         0.086_206_896_551_724_14,
     );
 }
@@ -203,21 +233,21 @@ fn random_delays_of_a_fetch_change_the_stale_share() {
 /// λpT) with I at the rate μp of each key.
 #[test]
 #[ignore = "slow"]
-fn stale_reads_of_zipf_keys_add_up() {
+fn zipf_stale_rate_matches_per_key_sum() {
     let text = edge_and_origin("6000s", "ttl = '30s'")
         .keys("count = 1000, popularity.zipf = 0.9")
         .readers("edge", "50/s")
         .writers("origin", "5/s");
-    let found = run(&text.text());
-    found.assert_reads("stale_rate", "rate", 0.319_033_946_298_281_86);
-    found.assert_reads("hit_ratio", "rate", 0.727_238_448_550_415_6);
+    let result = run(&text.text());
+    result.assert_reads("stale_rate", "rate", 0.319_033_946_298_281_86);
+    result.assert_reads("hit_ratio", "rate", 0.727_238_448_550_415_6);
 }
 
 /// A backup receives each write δ = 2 after its commit at the primary, μ = 0.1. Reads there miss a
 /// Poisson number of versions with mean μδ and are stale with probability 1 − exp(−μδ).
 #[test]
 #[ignore = "slow"]
-fn a_backup_lacks_the_writes_of_its_delay() {
+fn backup_misses_in_flight_writes() {
     let text = scenario()
         .seed(20)
         .times("100s", "2700000s")
@@ -226,12 +256,12 @@ fn a_backup_lacks_the_writes_of_its_delay() {
         .readers("backup", "0.2/s")
         .writers("primary", "0.1/s");
 
-    let found = run(&text.text());
-    found.assert_reads("stale_rate", "rate", 0.181_269_246_922_018_18);
-    found.assert_reads("behind", "mean", 0.2);
+    let result = run(&text.text());
+    result.assert_reads("stale_rate", "rate", 0.181_269_246_922_018_18);
+    result.assert_reads("behind", "mean", 0.2);
 
-    lag(
-        &found,
+    assert_lag_distribution(
+        &result,
         &[
             0.818_730_753_077_981_8,
             0.163_746_150_615_596_4,
@@ -240,17 +270,20 @@ fn a_backup_lacks_the_writes_of_its_delay() {
     );
 
     // Stale reads have missed a commit of the last 2 s.
-    let overdue = found.share(|tally| (tally.overdue.count(), reads(tally)));
-    assert!(overdue.value > 0.0);
-    let recent = found.share(|tally| {
+    let stale_rate = result.fraction(|counters| (counters.overdue.count(), reads(counters)));
+    assert!(stale_rate.value > 0.0);
+    let within_lag = result.fraction(|counters| {
         (
-            tally.overdue.count_up_to(2_000_000_000),
-            tally.overdue.count(),
+            counters.overdue.count_up_to(2_000_000_000),
+            counters.overdue.count(),
         )
     });
-    assert_eq!(recent.value, 1.0);
+    assert_eq!(within_lag.value, 1.0);
 
-    let last = found.curves.causes.last().expect("there are stale reads");
+    let last = result.curves.causes.last().expect("there are stale reads");
     assert_eq!(last.cause, Cause::ReplicaBehind);
-    assert_eq!(last.of_stale.map(|share| share.value), Some(1.0));
+    assert_eq!(
+        last.stale_read_fraction.map(|fraction| fraction.value),
+        Some(1.0)
+    );
 }

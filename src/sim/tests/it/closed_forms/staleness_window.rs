@@ -2,13 +2,13 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_experiment::Row;
+use edgelag_experiment::SummaryRow;
 use edgelag_model::case::{MetricName, Stat};
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{rows, run};
 
 /// The rows of `staleness` in one run.
-struct StalenessWindow(Vec<Row>);
+struct StalenessWindow(Vec<SummaryRow>);
 
 impl StalenessWindow {
     #[track_caller]
@@ -20,7 +20,7 @@ impl StalenessWindow {
 
     /// In the namespace `kv`.
     #[track_caller]
-    fn at(&self, location: Option<&str>, stat: Stat) -> Estimate {
+    fn at(&self, location: Option<&str>, stat: Stat) -> IntervalEstimate {
         let row = self.0.iter().find(|row| {
             row.namespace() == Some("kv") && row.location() == location && row.stat() == stat
         });
@@ -28,7 +28,7 @@ impl StalenessWindow {
     }
 
     #[track_caller]
-    fn overall(&self, stat: Stat) -> Estimate {
+    fn overall(&self, stat: Stat) -> IntervalEstimate {
         self.at(None, stat)
     }
 }
@@ -36,7 +36,7 @@ impl StalenessWindow {
 /// Asserts that the true value lies in the interval, widened to twice its size, and that the
 /// interval is narrow enough to tell.
 #[track_caller]
-fn assert_covers(estimate: Estimate, true_value: f64) {
+fn assert_covers(estimate: IntervalEstimate, true_value: f64) {
     let (low, high) = estimate.interval.expect("there are enough writes");
     let margin = (high - low) / 2.0;
 
@@ -49,22 +49,22 @@ fn assert_covers(estimate: Estimate, true_value: f64) {
 
 /// Asserts a maximum that the trials were long enough to show.
 #[track_caller]
-fn assert_up_to(estimate: Estimate, least: f64, most: f64) {
-    assert!((least..=most).contains(&estimate.value), "{estimate:?}");
+fn assert_max_between(estimate: IntervalEstimate, min: f64, max: f64) {
+    assert!((min..=max).contains(&estimate.value), "{estimate:?}");
     assert_eq!(estimate.interval.unwrap().0, estimate.value);
 }
 
 /// Asserts a time that may actually be longer, and whose interval says so.
 #[track_caller]
-fn assert_at_least(estimate: Estimate, least: f64, most: f64) {
-    assert!((least..=most).contains(&estimate.value), "{estimate:?}");
+fn assert_lower_bound_between(estimate: IntervalEstimate, min: f64, max: f64) {
+    assert!((min..=max).contains(&estimate.value), "{estimate:?}");
     let (low, high) = estimate.interval.unwrap();
     assert!(low == estimate.value && high > 1.01 * low, "{estimate:?}");
 }
 
 /// One store in Washington, and readers behind an edge cache in Frankfurt. Each of 50 keys is read
 /// 0.1 times a second.
-fn cached(duration: &str, edge: &str, writers: &str) -> String {
+fn cached_scenario(duration: &str, edge: &str, writers: &str) -> String {
     format!(
         r#"
         trials = 10
@@ -89,10 +89,10 @@ const WRITES: &str = "arrivals.poisson = '1/s', mix.write = 1";
 
 /// The results of trials of 3 min, and of trials that are ten times as long.
 #[track_caller]
-fn short_and_long(edge: &str) -> [StalenessWindow; 2] {
+fn run_short_and_long(edge: &str) -> [StalenessWindow; 2] {
     // Short trials have few writes beyond the 99th percentile, so it takes more of them.
-    let short = cached("3min", edge, WRITES).replace("trials = 10", "trials = 40");
-    let long = cached("30min", edge, WRITES);
+    let short = cached_scenario("3min", edge, WRITES).replace("trials = 10", "trials = 40");
+    let long = cached_scenario("30min", edge, WRITES);
     [StalenessWindow::new(&short), StalenessWindow::new(&long)]
 }
 
@@ -100,12 +100,12 @@ fn short_and_long(edge: &str) -> [StalenessWindow; 2] {
 /// 10 s: the median is 10 ln 2 and the 99th percentile 10 ln 100. No read comes after the end of
 /// the trial, but that must not make the last writes take a day.
 #[test]
-fn a_soft_purge_lasts_until_the_next_read() {
-    for found in short_and_long(SOFT_PURGE) {
-        assert_covers(found.overall(Stat::P50), 6.931);
-        assert_covers(found.overall(Stat::P90), 23.026);
-        assert_covers(found.overall(Stat::P99), 46.052);
-        assert_at_least(found.overall(Stat::Max), 46.0, 200.0);
+fn soft_purge_window_ends_at_next_read() {
+    for staleness in run_short_and_long(SOFT_PURGE) {
+        assert_covers(staleness.overall(Stat::P50), 6.931);
+        assert_covers(staleness.overall(Stat::P90), 23.026);
+        assert_covers(staleness.overall(Stat::P99), 46.052);
+        assert_lower_bound_between(staleness.overall(Stat::Max), 46.0, 200.0);
     }
 }
 
@@ -113,11 +113,11 @@ fn a_soft_purge_lasts_until_the_next_read() {
 /// is only a lower bound, whose interval would overlap with too much.
 #[test]
 #[ignore = "slow"]
-fn percentiles_do_not_depend_on_the_duration() {
+fn percentiles_are_independent_of_trial_duration() {
     let lost_purges = "ttl = '30s', stale_while_revalidate = '1d', purge.loss = 0.5";
 
     for edge in ["ttl = '10s'", SOFT_PURGE, lost_purges] {
-        let [short, long] = short_and_long(edge);
+        let [short, long] = run_short_and_long(edge);
 
         for stat in [Stat::P50, Stat::P90, Stat::P99] {
             let (short_low, short_high) = short.overall(stat).interval.unwrap();
@@ -137,8 +137,8 @@ fn percentiles_do_not_depend_on_the_duration() {
 /// minutes. That says nothing about the 25 h for which their entries could be served.
 #[test]
 #[ignore = "slow"]
-fn entries_that_nobody_has_read_again_give_a_lower_bound() {
-    let found = StalenessWindow::new(
+fn unread_soft_purged_entries_yield_lower_bound() {
+    let staleness = StalenessWindow::new(
         r#"
         trials = 5
         duration = "4min"
@@ -168,16 +168,16 @@ fn entries_that_nobody_has_read_again_give_a_lower_bound() {
         "#,
     );
 
-    assert_at_least(found.overall(Stat::P99), 60.0, 3600.0);
-    assert_at_least(found.overall(Stat::Max), 60.0, 3600.0);
+    assert_lower_bound_between(staleness.overall(Stat::P99), 60.0, 3600.0);
+    assert_lower_bound_between(staleness.overall(Stat::Max), 60.0, 3600.0);
 }
 
 /// A fifth of the purges is lost, and the next write of the key, once an hour, sends another one.
 /// So P(longer than t) = 0.2 · 0.989 · exp(−0.8 t / 1 h), where 0.989 is the chance of an entry.
 /// That is 1% at 3.73 h.
 #[test]
-fn a_lost_purge_lasts_until_the_next_one() {
-    let found = StalenessWindow::new(
+fn lost_purge_window_ends_at_next_purge() {
+    let staleness = StalenessWindow::new(
         r#"
         duration = "12h"
 
@@ -193,22 +193,23 @@ fn a_lost_purge_lasts_until_the_next_one() {
         "#,
     );
 
-    assert_covers(found.overall(Stat::P99), 3.73 * 3600.0);
-    assert_at_least(found.overall(Stat::Max), 3.73 * 3600.0, 12.0 * 3600.0);
+    assert_covers(staleness.overall(Stat::P99), 3.73 * 3600.0);
+    assert_lower_bound_between(staleness.overall(Stat::Max), 3.73 * 3600.0, 12.0 * 3600.0);
 }
 
 /// An entry is served for at most its TTL after a fetch of 1 ms, also if the key was deleted. The
 /// last writes outlive each trial, but like all others they would end within the TTL.
 #[test]
-fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
+fn ttl_bounds_max_for_writes_and_deletes() {
     for operation in ["write", "delete"] {
         let writers = format!("arrivals.poisson = '1/s', mix.{operation} = 1");
 
         for duration in ["1min", "10min"] {
-            let found = StalenessWindow::new(&cached(duration, "ttl = '10s'", &writers));
+            let staleness =
+                StalenessWindow::new(&cached_scenario(duration, "ttl = '10s'", &writers));
 
-            assert_up_to(found.overall(Stat::Max), 9.5, 10.001);
-            assert_up_to(found.at(Some("FRA"), Stat::Max), 9.5, 10.001);
+            assert_max_between(staleness.overall(Stat::Max), 9.5, 10.001);
+            assert_max_between(staleness.at(Some("FRA"), Stat::Max), 9.5, 10.001);
         }
     }
 }
@@ -216,18 +217,18 @@ fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
 /// An entry with a TTL of 300 s exists in 30 of 31 cases, with a remaining time that is uniform.
 /// So after 70 s three quarters of the old values are still there, and the median is 145 s.
 #[test]
-fn times_beyond_the_end_are_lower_bounds() {
-    let found = StalenessWindow::new(&cached("70s", "ttl = '300s'", WRITES));
+fn censored_windows_yield_lower_bounds() {
+    let staleness = StalenessWindow::new(&cached_scenario("70s", "ttl = '300s'", WRITES));
 
     // Reads also miss writes from before the measured time.
-    assert_at_least(found.overall(Stat::Max), 60.0, 300.001);
+    assert_lower_bound_between(staleness.overall(Stat::Max), 60.0, 300.001);
     for stat in [Stat::P50, Stat::P99] {
-        assert_at_least(found.overall(stat), 60.0, 70.0);
-        assert_at_least(found.at(Some("FRA"), stat), 60.0, 70.0);
+        assert_lower_bound_between(staleness.overall(stat), 60.0, 70.0);
+        assert_lower_bound_between(staleness.at(Some("FRA"), stat), 60.0, 70.0);
     }
-    assert_at_least(found.overall(Stat::Mean), 50.0, 70.0);
+    assert_lower_bound_between(staleness.overall(Stat::Mean), 50.0, 70.0);
 
-    let curve = run(&cached("70s", "ttl = '300s'", WRITES))
+    let curve = run(&cached_scenario("70s", "ttl = '300s'", WRITES))
         .curves
         .propagation;
     let last = curve.last().expect("writes were followed");
@@ -236,15 +237,15 @@ fn times_beyond_the_end_are_lower_bounds() {
 
 /// Without followed writes, only stale reads tell how long it takes.
 #[test]
-fn reads_alone_give_a_maximum() {
-    let unobserved = |edge: &str| {
-        let text = cached("70s", edge, WRITES);
+fn stale_reads_alone_yield_max() {
+    let run_untracked = |edge: &str| {
+        let text = cached_scenario("70s", edge, WRITES);
         StalenessWindow::new(&text.replace("keys.count", "visibility.writes = 0\nkeys.count"))
     };
 
-    assert_up_to(unobserved("ttl = '10s'").overall(Stat::Max), 8.0, 10.001);
-    assert_up_to(
-        unobserved("ttl = '1h'").overall(Stat::Max),
+    assert_max_between(run_untracked("ttl = '10s'").overall(Stat::Max), 8.0, 10.001);
+    assert_max_between(
+        run_untracked("ttl = '1h'").overall(Stat::Max),
         3000.0,
         3600.001,
     );
@@ -252,7 +253,7 @@ fn reads_alone_give_a_maximum() {
 
 /// Only read-backs read at `r`, which has each write after the lag of 3 s and half a round trip.
 #[test]
-fn the_location_of_a_read_back_counts() {
+fn window_includes_read_back_location() {
     let text = r#"
         trials = 3
         duration = "70s"
@@ -271,16 +272,16 @@ fn the_location_of_a_read_back_counts() {
     "#;
     assert_eq!(run(text).read("fresh_at_commit", "rate").value, 0.0);
 
-    let found = StalenessWindow::new(text);
-    assert_up_to(found.overall(Stat::Max), 3.0005, 3.0005);
-    assert_up_to(found.at(Some("r"), Stat::Max), 3.0005, 3.0005);
-    assert!((found.overall(Stat::P50).value - 3.0005).abs() < 0.003);
+    let staleness = StalenessWindow::new(text);
+    assert_max_between(staleness.overall(Stat::Max), 3.0005, 3.0005);
+    assert_max_between(staleness.at(Some("r"), Stat::Max), 3.0005, 3.0005);
+    assert!((staleness.overall(Stat::P50).value - 3.0005).abs() < 0.003);
 }
 
 /// Workers KV caches for 60 s, which a trial of 70 s can show. A late store adds some seconds.
 #[test]
-fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
-    let found = StalenessWindow::new(
+fn trial_barely_longer_than_ttl_yields_estimate() {
+    let staleness = StalenessWindow::new(
         r#"
         extends = "cards/workers-kv.toml"
         trials = 3
@@ -293,7 +294,7 @@ fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
     );
 
     for stat in [Stat::P99, Stat::Max] {
-        let estimate = found.overall(stat);
+        let estimate = staleness.overall(stat);
         assert!((55.0..80.0).contains(&estimate.value), "{estimate:?}");
     }
 }
@@ -302,8 +303,8 @@ fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
 /// cached for a whole TTL of 60 s.
 #[test]
 #[ignore = "slow"]
-fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
-    let found = run(r#"
+fn max_includes_untracked_writes() {
+    let result = run(r#"
         extends = "cards/workers-kv.toml"
         trials = 2
         duration = "150s"
@@ -314,19 +315,24 @@ fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
         "#);
 
     let seconds = |nanos: u64| nanos as f64 / 1e9;
-    let read = found.each(|tally| tally.overdue.max().unwrap_or(0)).max();
-    let followed = found.each(|tally| tally.all.stale_times.sample.ended.max());
+    let max_from_reads = result
+        .per_trial(|counters| counters.overdue.max().unwrap_or(0))
+        .max();
+    let tracked_maxima = result.per_trial(|counters| counters.all.stale_times.sample.ended.max());
 
-    assert!(followed.max() < read, "the reads were not needed");
-    assert!(Some(found.read("staleness", "max").value) >= read.map(seconds));
+    assert!(
+        tracked_maxima.max() < max_from_reads,
+        "the reads were not needed"
+    );
+    assert!(Some(result.read("staleness", "max").value) >= max_from_reads.map(seconds));
 }
 
 /// Three timers of 30 s with independent phases: the sum of three uniform times has a mean of 45 s,
 /// and exceeds 90 − 30 · 0.06^(1/3) = 78.3 s in 1% of the cases.
 #[test]
-fn times_add_up_along_streams_of_changes() {
+fn delays_accumulate_across_change_streams() {
     let store = "keys.count = 10, replicas = ['IAD'], replication.single = {}";
-    let found = StalenessWindow::new(&format!(
+    let staleness = StalenessWindow::new(&format!(
         r#"
         trials = 400
         duration = "20min"
@@ -343,13 +349,13 @@ fn times_add_up_along_streams_of_changes() {
         "#
     ));
 
-    assert_covers(found.overall(Stat::Mean), 45.0);
-    assert_covers(found.overall(Stat::P99), 78.26);
-    assert_up_to(found.overall(Stat::Max), 78.0, 90.01);
+    assert_covers(staleness.overall(Stat::Mean), 45.0);
+    assert_covers(staleness.overall(Stat::P99), 78.26);
+    assert_max_between(staleness.overall(Stat::Max), 78.0, 90.01);
 }
 
 /// Three replicas with clients at each, and one fault.
-fn replicated(replication: &str, fault: &str) -> StalenessWindow {
+fn run_with_fault(replication: &str, fault: &str) -> StalenessWindow {
     StalenessWindow::new(&format!(
         r#"
         trials = 3
@@ -372,82 +378,82 @@ fn replicated(replication: &str, fault: &str) -> StalenessWindow {
     ))
 }
 
-const TOKYO_IS_CUT_OFF: &str = "what.partition.at = 'NRT', start = '20s'";
+const TOKYO_PARTITION: &str = "what.partition.at = 'NRT', start = '20s'";
 
 /// Tokyo lacks all writes for 20 s. Behind a majority quorum it rejects reads; as a backup it
 /// answers them.
 #[test]
-fn a_location_is_not_stale_while_it_refuses_reads() {
-    let fault = format!("{TOKYO_IS_CUT_OFF}, for = '20s'");
+fn unavailable_location_is_not_stale() {
+    let fault = format!("{TOKYO_PARTITION}, for = '20s'");
 
-    let quorum = replicated("quorum = { r = 2, w = 2 }", &fault);
-    assert_up_to(quorum.overall(Stat::Max), 0.0, 0.0);
+    let quorum = run_with_fault("quorum = { r = 2, w = 2 }", &fault);
+    assert_max_between(quorum.overall(Stat::Max), 0.0, 0.0);
 
-    let backups = replicated("primary-backup.primary = 'IAD'", &fault);
-    assert_up_to(backups.at(Some("NRT"), Stat::Max), 19.5, 35.0);
-    assert_up_to(backups.at(Some("FRA"), Stat::Max), 0.02, 0.02);
+    let backups = run_with_fault("primary-backup.primary = 'IAD'", &fault);
+    assert_max_between(backups.at(Some("NRT"), Stat::Max), 19.5, 35.0);
+    assert_max_between(backups.at(Some("FRA"), Stat::Max), 0.02, 0.02);
 }
 
 /// The trial ends the fault, so it cannot tell how long the backup would have stayed behind.
 #[test]
-fn a_fault_that_lasts_until_the_end_gives_a_lower_bound() {
-    let fault = format!("{TOKYO_IS_CUT_OFF}, for = '40s'");
-    let found = replicated("primary-backup.primary = 'IAD'", &fault);
+fn fault_active_at_trial_end_yields_lower_bound() {
+    let fault = format!("{TOKYO_PARTITION}, for = '40s'");
+    let staleness = run_with_fault("primary-backup.primary = 'IAD'", &fault);
 
-    assert_at_least(found.overall(Stat::Max), 39.5, 40.1);
-    assert_up_to(found.at(Some("FRA"), Stat::Max), 0.02, 0.02);
+    assert_lower_bound_between(staleness.overall(Stat::Max), 39.5, 40.1);
+    assert_max_between(staleness.at(Some("FRA"), Stat::Max), 0.02, 0.02);
 }
 
 /// The partition lasts for an hour. Its first 3 s show less than the TTL does.
 #[test]
-fn a_fault_that_has_hardly_begun_gives_a_lower_bound() {
-    let text = cached("100s", "ttl = '30s'", WRITES);
+fn late_fault_yields_lower_bound() {
+    let text = cached_scenario("100s", "ttl = '30s'", WRITES);
     let fault = indoc! {"
         [fault.late]
         what.partition.at = 'FRA'
         start = '97s'
         for = '1h'"};
-    let found = StalenessWindow::new(&format!("{text}{fault}"));
+    let staleness = StalenessWindow::new(&format!("{text}{fault}"));
 
-    assert_at_least(found.overall(Stat::Max), 28.0, 34.0);
-    assert_at_least(found.at(Some("FRA"), Stat::Max), 28.0, 34.0);
+    assert_lower_bound_between(staleness.overall(Stat::Max), 28.0, 34.0);
+    assert_lower_bound_between(staleness.at(Some("FRA"), Stat::Max), 28.0, 34.0);
 }
 
 /// In both cases an old value can last for the whole TTL, but less than one write in a million
 /// leaves one behind.
 #[test]
-fn a_ttl_that_no_write_has_met_gives_a_lower_bound() {
+fn unobserved_worst_case_yields_lower_bound() {
     let lossy = "ttl = '30s', purge = { lease = true, loss = 1e-7 }";
-    let rarely_lost = cached("40s", lossy, WRITES);
-    let rarely_cached = cached("40s", "ttl = '30s'", WRITES)
+    let rarely_lost = cached_scenario("40s", lossy, WRITES);
+    let rarely_cached = cached_scenario("40s", "ttl = '30s'", WRITES)
         .replace("keys.count = 50", "keys.count = 1_000_000")
         .replace("\"5/s\"", "\"0.02/s\"");
 
     for text in [rarely_lost, rarely_cached] {
-        let found = StalenessWindow::new(&text);
-        assert_at_least(found.overall(Stat::Max), 0.0, 0.01);
-        assert_at_least(found.at(Some("FRA"), Stat::Max), 0.0, 0.01);
-        assert!(!found.overall(Stat::Mean).is_lower_bound());
+        let staleness = StalenessWindow::new(&text);
+        assert_lower_bound_between(staleness.overall(Stat::Max), 0.0, 0.01);
+        assert_lower_bound_between(staleness.at(Some("FRA"), Stat::Max), 0.0, 0.01);
+        assert!(!staleness.overall(Stat::Mean).is_lower_bound());
     }
 }
 
 /// No entry outlasts a write, so the TTL does not matter.
 #[test]
-fn a_ttl_does_not_count_if_each_write_replaces_the_entry() {
-    let purged = cached("40s", "ttl = '30s', purge.lease = true", WRITES);
-    let written_through = cached("40s", "ttl = '30s', write_through = 1", WRITES)
+fn ttl_is_ignored_when_writes_replace_entries() {
+    let purged = cached_scenario("40s", "ttl = '30s', purge.lease = true", WRITES);
+    let written_through = cached_scenario("40s", "ttl = '30s', write_through = 1", WRITES)
         .replace(r#"at = "IAD""#, r#"at = "FRA""#);
 
     for text in [purged, written_through] {
-        assert_up_to(StalenessWindow::new(&text).overall(Stat::Max), 0.0, 0.01);
+        assert_max_between(StalenessWindow::new(&text).overall(Stat::Max), 0.0, 0.01);
     }
 }
 
 /// The only replica loses its disk at 20 s, with writes from the start on. Most keys are never
 /// written again.
 #[test]
-fn a_lost_write_is_stale_for_ever() {
-    let found = StalenessWindow::new(
+fn lost_write_stays_stale_forever() {
+    let staleness = StalenessWindow::new(
         r#"
         trials = 2
         duration = "60s"
@@ -470,7 +476,7 @@ fn a_lost_write_is_stale_for_ever() {
         "#,
     );
 
-    assert_at_least(found.overall(Stat::Max), 55.0, 120.0);
+    assert_lower_bound_between(staleness.overall(Stat::Max), 55.0, 120.0);
 }
 
 /// Each write purges the entry, and the next read starts a fetch of 200 ms whose value is read at
@@ -478,7 +484,7 @@ fn a_lost_write_is_stale_for_ever() {
 /// fetches cover a share p of the time, the window is uniform up to 200 ms with probability p, and
 /// otherwise 0.
 #[test]
-fn reads_that_join_a_fetch_keep_the_window_open() {
+fn coalesced_reads_keep_window_open() {
     let staleness = StalenessWindow::new(indoc! {r#"
         seed = 1
         trials = 5
@@ -506,15 +512,18 @@ fn reads_that_join_a_fetch_keep_the_window_open() {
     "#});
 
     // A cycle is a fetch, the wait for a write if none came meanwhile, and the wait for a read.
-    let share = 0.2 / (0.2 + f64::exp(-2.0 * 0.2) / 2.0 + 1.0 / 200.0);
-    assert_covers(staleness.overall(Stat::Mean), share * 0.1);
-    assert_covers(staleness.overall(Stat::P99), 0.2 * (1.0 - 0.01 / share));
+    let fetch_fraction = 0.2 / (0.2 + f64::exp(-2.0 * 0.2) / 2.0 + 1.0 / 200.0);
+    assert_covers(staleness.overall(Stat::Mean), fetch_fraction * 0.1);
+    assert_covers(
+        staleness.overall(Stat::P99),
+        0.2 * (1.0 - 0.01 / fetch_fraction),
+    );
 }
 
 /// At the commit, two of three replicas lack the write, and any of the three may serve a read. So
 /// the window is the greater of two exponential times: P(T < t) = (1 − exp(−t / 100 ms))².
 #[test]
-fn the_window_ends_with_the_last_replica_that_may_respond_first() {
+fn window_ends_at_last_eligible_replica() {
     let scenario = indoc! {r#"
         seed = 1
         trials = 5
@@ -545,8 +554,8 @@ fn the_window_ends_with_the_last_replica_that_may_respond_first() {
     "#};
 
     // The nearest replicas are tied.
-    for asked in ["all", "random", "nearest"] {
-        let staleness = StalenessWindow::new(&scenario.replace("ASKED", asked));
+    for reads_to in ["all", "random", "nearest"] {
+        let staleness = StalenessWindow::new(&scenario.replace("ASKED", reads_to));
         assert_covers(staleness.overall(Stat::Mean), 0.15);
         assert_covers(
             staleness.overall(Stat::P50),
@@ -558,7 +567,7 @@ fn the_window_ends_with_the_last_replica_that_may_respond_first() {
 /// Sydney gets each write about 100 ms late. Its response beats the local one only if a server, a
 /// queue or a fault can hold that up for a round trip.
 #[test]
-fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
+fn window_ignores_replicas_that_cannot_respond_first() {
     let scenario = indoc! {r#"
         trials = 2
         duration = "100s"
@@ -568,10 +577,10 @@ fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
         namespace.other = { keys.count = 1, replicas = ["GRU"], replication.single = {} }
         client.others = { at = "GRU", namespace = "other", reads = "1/s" }
     "#};
-    let site = |keys| format!("site.s = {{ at = 'IAD', {keys} }}");
-    let fault = |what| format!("fault.f = {{ start = '1s', for = '90s', what.{what} }}");
+    let site = |fields| format!("site.s = {{ at = 'IAD', {fields} }}");
+    let fault = |kind| format!("fault.f = {{ start = '1s', for = '90s', what.{kind} }}");
 
-    for (addition, is_open) in [
+    for (extra_config, is_open) in [
         (String::new(), false),
         (site("service.write = '1ms'"), false),
         (site("bandwidth = '1Gbit/s'"), false),
@@ -588,13 +597,13 @@ fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
             true,
         ),
     ] {
-        let longest = StalenessWindow::new(&format!("{scenario}{addition}")).overall(Stat::Max);
-        assert_eq!(longest.value > 0.0, is_open, "{addition}");
+        let longest = StalenessWindow::new(&format!("{scenario}{extra_config}")).overall(Stat::Max);
+        assert_eq!(longest.value > 0.0, is_open, "{extra_config}");
     }
 }
 
 /// A writer in Washington, and a reader with a token in Frankfurt. Messages take 1 ms.
-fn with_token(namespace: &str, when_behind: &str) -> StalenessWindow {
+fn run_with_token(namespace: &str, when_behind: &str) -> StalenessWindow {
     StalenessWindow::new(&formatdoc! {"
         trials = 3
         duration = '600s'
@@ -619,21 +628,21 @@ fn with_token(namespace: &str, when_behind: &str) -> StalenessWindow {
 /// The upper cache is next to the primary and stores nothing, so the usual path is never stale. But
 /// a read with a token goes straight to the backup.
 #[test]
-fn the_window_covers_reads_that_skip_the_upper_tier() {
+fn window_covers_reads_bypassing_upper_tier() {
     let namespace = indoc! {"
         replicas = ['IAD', 'FRA']
         replication.primary-backup = { primary = 'IAD', lag = '5s' }
         cache.edge = { ttl = '0s', coalesce = false }
         cache.upper = { ttl = '0s', coalesce = false, at = ['IAD'] }
     "};
-    let median = with_token(namespace, "wait").overall(Stat::P50).value;
+    let median = run_with_token(namespace, "wait").overall(Stat::P50).value;
     assert!((median - 5.001).abs() < 0.01, "{median}");
 }
 
 /// Only London lags. Frankfurt sends a read there if it lacks an earlier write, and has this one
 /// only if writes can overtake each other.
 #[test]
-fn the_window_covers_reads_that_a_token_redirects() {
+fn window_covers_token_redirects() {
     for (fan_out, when_behind, expected) in [
         ("per-key", "other-replica", 5.001),
         ("per-key", "wait", 0.001),
@@ -643,7 +652,9 @@ fn the_window_covers_reads_that_a_token_redirects() {
             replicas = ['IAD', 'FRA', 'LHR']
             replication.primary-backup = {{ primary = 'IAD', fan_out = '{fan_out}', per_replica.LHR.lag = '5s' }}
         "};
-        let median = with_token(&namespace, when_behind).overall(Stat::P50).value;
+        let median = run_with_token(&namespace, when_behind)
+            .overall(Stat::P50)
+            .value;
         assert!(
             (median / expected - 1.0).abs() < 0.01,
             "{fan_out}, {when_behind}: {median}"

@@ -8,15 +8,15 @@
 
 use edgelag_sim::Execution;
 use edgelag_sim::oracle::Cause;
-use edgelag_test_support::lab::{agrees_within, run, run_by};
+use edgelag_test_support::lab::{agrees_within, run, run_with_execution};
 use edgelag_test_support::scenario_text::ScenarioText;
 
 use super::edge_and_origin;
 
 /// Writes per second.
-const WRITES: f64 = 0.05;
+const WRITES_PER_SEC: f64 = 0.05;
 
-fn regular(duration: &str) -> ScenarioText {
+fn periodic_scenario(duration: &str) -> ScenarioText {
     edge_and_origin(duration, "ttl = '7s'")
         .with("cache.local.ttl = '2500ms', cache.upper = { ttl = '20s', at = ['origin'] }")
         .clients("readers", "edge", "arrivals.every = '1s'")
@@ -24,15 +24,19 @@ fn regular(duration: &str) -> ScenarioText {
 
 /// Of each three requests, every tier answers two.
 #[test]
-fn every_tier_answers_its_share() {
-    let text = regular("6400s").text();
-    for execution in [Execution::General, Execution::Direct] {
-        let found = run_by(execution, &text);
-        let requests = found.each(|tally| {
-            let tiers = [tally.all.first, tally.all.later_edge, tally.all.upper];
+fn per_tier_hit_ratios_compound() {
+    let text = periodic_scenario("6400s").text();
+    for execution in [Execution::Sequential, Execution::Partitioned] {
+        let result = run_with_execution(execution, &text);
+        let requests = result.per_trial(|counters| {
+            let tiers = [
+                counters.all.first,
+                counters.all.later_edge,
+                counters.all.upper,
+            ];
             (
                 tiers.map(|tier| (tier.hits, tier.requests)),
-                tally.all.origin_requests,
+                counters.all.origin_requests,
             )
         });
 
@@ -45,7 +49,7 @@ fn every_tier_answers_its_share() {
             ("read", 26.0 / 27.0),
         ] {
             assert!(
-                (found.metric(op, "hit_ratio", "rate").value - expected).abs() < 1e-12,
+                (result.metric(op, "hit_ratio", "rate").value - expected).abs() < 1e-12,
                 "{op}"
             );
         }
@@ -55,27 +59,27 @@ fn every_tier_answers_its_share() {
 /// The share of reads whose first missed write falls between two seconds of their cycle. Both are
 /// functions of the second of the read.
 fn first_write_between(from: fn(u32) -> u32, until: fn(u32) -> u32) -> f64 {
-    let unwritten = |seconds: u32| (-WRITES * f64::from(seconds)).exp();
+    let no_write_probability = |seconds: u32| (-WRITES_PER_SEC * f64::from(seconds)).exp();
     let sum: f64 = (0..27)
-        .map(|read| unwritten(from(read)) - unwritten(until(read)))
+        .map(|read_at| no_write_probability(from(read_at)) - no_write_probability(until(read_at)))
         .sum();
     sum / 27.0
 }
 
 /// For a read at a second of the cycle, writes before this second are blamed on the upper cache.
-fn upper_until(read: u32) -> u32 {
-    match read {
+fn upper_cutoff(read_at: u32) -> u32 {
+    match read_at {
         20.. => 0,
-        _ if read % 9 < 7 => read / 9 * 9,
+        _ if read_at % 9 < 7 => read_at / 9 * 9,
         // The entry of the edge has expired, but the upper cache still has the value.
-        _ => read / 3 * 3,
+        _ => read_at / 3 * 3,
     }
 }
 
 /// The same for the upper cache or the edge cache.
-fn edge_until(read: u32) -> u32 {
-    if read < 20 || read % 9 < 7 {
-        read / 3 * 3
+fn edge_cutoff(read_at: u32) -> u32 {
+    if read_at < 20 || read_at % 9 < 7 {
+        read_at / 3 * 3
     } else {
         0
     }
@@ -87,35 +91,38 @@ fn edge_until(read: u32) -> u32 {
 /// − exp(−μy). A tier passes the blame on when its entry expires: the upper cache at second 20, and
 /// the edge cache 7 s after it has fetched.
 #[test]
-fn the_cause_is_a_tier_that_still_holds_the_overwritten_value() {
-    let found = run(&regular("28000s")
-        .writers("origin", &format!("{WRITES}/s"))
+fn stale_read_is_attributed_to_tier_holding_old_value() {
+    let result = run(&periodic_scenario("28000s")
+        .writers("origin", &format!("{WRITES_PER_SEC}/s"))
         .text());
-    let stale = first_write_between(|_| 0, |read| read);
-    agrees_within(0.05, "stale", found.read("stale_rate", "rate"), stale, 0.0);
+    let stale = first_write_between(|_| 0, |read_at| read_at);
+    agrees_within(0.05, "stale", result.read("stale_rate", "rate"), stale, 0.0);
 
-    for (cause, share) in [
-        (Cause::UpperCache, first_write_between(|_| 0, upper_until)),
+    for (cause, fraction) in [
+        (Cause::UpperCache, first_write_between(|_| 0, upper_cutoff)),
         (
             Cause::EdgeCache,
-            first_write_between(upper_until, edge_until),
+            first_write_between(upper_cutoff, edge_cutoff),
         ),
         (
             Cause::LocalCache,
-            first_write_between(edge_until, |read| read),
+            first_write_between(edge_cutoff, |read_at| read_at),
         ),
     ] {
-        let point = found
+        let point = result
             .curves
             .causes
             .iter()
             .find(|point| point.cause == cause)
             .expect("it occurs");
-        agrees_within(0.05, cause.name(), point.of_reads, share, 0.0);
+        agrees_within(0.05, cause.name(), point.read_fraction, fraction, 0.0);
     }
 
     // The last read of a cycle returns a value of 26 s, less than the sum of the TTLs, 29.5 s.
-    let longest = found.each(|tally| tally.overdue.max()).max().flatten();
+    let longest = result
+        .per_trial(|counters| counters.overdue.max())
+        .max()
+        .flatten();
     let longest = longest.expect("reads are stale") as f64 / 1e9;
     assert!((25.0..=26.03).contains(&longest), "{longest}");
 }
@@ -125,32 +132,32 @@ fn the_cause_is_a_tier_that_still_holds_the_overwritten_value() {
 /// average.
 #[test]
 #[ignore = "slow"]
-fn writes_are_visible_when_the_last_tier_has_expired() {
-    let text = regular("15000s")
+fn write_becomes_visible_when_last_tier_expires() {
+    let text = periodic_scenario("15000s")
         .writers("origin", "0.05/s")
         .visibility("delays = [], writes = 1")
         .text();
-    for execution in [Execution::General, Execution::Direct] {
-        let spread = run_by(execution, &text).read("staleness", "mean");
-        agrees_within(0.03, "visible", spread, 26.5 * 26.5 / 54.0, 0.0);
+    for execution in [Execution::Sequential, Execution::Partitioned] {
+        let mean_window = run_with_execution(execution, &text).read("staleness", "mean");
+        agrees_within(0.03, "visible", mean_window, 26.5 * 26.5 / 54.0, 0.0);
     }
 }
 
 /// Four processes share λ = 8 reads per second, so each has 2. With T = 3 each hits in λT/(1 + λT)
 /// = 6/7 of its reads.
 #[test]
-fn each_process_has_its_own_cache() {
+fn local_cache_is_per_process() {
     let text =
         edge_and_origin("3000s", "ttl = '0s'").with("cache.local = { ttl = '3s', sub_caches = 4 }");
-    let found = run(&text.readers("edge", "8/s").text());
-    found.assert_reads("hit_ratio", "rate", 6.0 / 7.0);
+    let result = run(&text.readers("edge", "8/s").text());
+    result.assert_reads("hit_ratio", "rate", 6.0 / 7.0);
 }
 
 /// A cache of one entry hits if the previous read was for the same key: Σp² for independent reads,
 /// here 4 · (1/4)².
 #[test]
 #[ignore = "slow"]
-fn a_full_local_cache_evicts() {
+fn full_local_cache_evicts() {
     let text = edge_and_origin("3000s", "ttl = '0s'")
         .with("cache.local = { ttl = '100s', capacity.entries = 1 }")
         .keys("count = 4, popularity = 'uniform'")
@@ -166,7 +173,7 @@ fn a_full_local_cache_evicts() {
 /// 20 s. If the upper cache refreshes with the edge, each renewal reaches the replica.
 #[test]
 #[ignore = "slow"]
-fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
+fn background_refresh_hits_upper_cache() {
     for (refresh, with_edge, period) in [
         ("stale_while_revalidate = '10s'", false, 21),
         ("refresh_ahead = '1s'", false, 20),
@@ -181,17 +188,17 @@ fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
         let text = edge_and_origin("11000s", &format!("ttl = '2500ms', {refresh}"))
             .with(upper)
             .clients("readers", "edge", "arrivals.every = '1s'")
-            .writers("origin", &format!("{WRITES}/s"));
-        let found = run(&text.text());
+            .writers("origin", &format!("{WRITES_PER_SEC}/s"));
+        let result = run(&text.text());
 
         let stale_per_period: f64 = (1..=period)
-            .map(|age| 1.0 - (-WRITES * f64::from(age)).exp())
+            .map(|age| 1.0 - (-WRITES_PER_SEC * f64::from(age)).exp())
             .sum();
         let stale = stale_per_period / f64::from(period);
-        agrees_within(0.05, refresh, found.read("stale_rate", "rate"), stale, 0.0);
+        agrees_within(0.05, refresh, result.read("stale_rate", "rate"), stale, 0.0);
 
-        let requests = found
-            .each(|tally| tally.all.origin_requests as f64)
+        let requests = result
+            .per_trial(|counters| counters.all.origin_requests as f64)
             .sum::<f64>();
         let expected = 20.0 * 10_000.0 / f64::from(period);
         assert!(

@@ -2,15 +2,15 @@
 //! visible.
 
 use edgelag_test_support::lab::{
-    Finding, RESOLUTION, agrees, agrees_but_for, agrees_in_resolution, complement, millis, run,
-    standard_error,
+    CaseResult, RESOLUTION, agrees, agrees_with_slack, agrees_within_resolution, complement,
+    millis, run, standard_error,
 };
 use edgelag_test_support::scenario_text::scenario;
 
-use super::{edge_and_origin, names, random_quorums};
+use super::{edge_and_origin, location_names, random_quorums};
 
 /// One read and two writes per 1 s on average.
-fn reads_and_writes(n: usize, r: usize, w: usize) -> Finding {
+fn run_random_quorums(n: usize, r: usize, w: usize) -> CaseResult {
     let clients = "arrivals.poisson = '3/s', mix = { read = 1, write = 2 }";
     run(&random_quorums(n, r, w)
         .times("1000s", "201000s")
@@ -22,11 +22,11 @@ fn reads_and_writes(n: usize, r: usize, w: usize) -> Finding {
 /// Bounded Staleness, PVLDB 5(8), 2012, §3.1): N = 3, R = W = 1.
 #[test]
 #[ignore = "slow"]
-fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
-    let found = reads_and_writes(3, 1, 1);
-    found.assert_reads("stale_rate", "rate", 0.666_666_666_666_666_6);
+fn k_staleness_with_one_of_three_quorums() {
+    let result = run_random_quorums(3, 1, 1);
+    result.assert_reads("stale_rate", "rate", 0.666_666_666_666_666_6);
 
-    let known = [
+    let expected = [
         (1, 0.666_666_666_666_666_6),
         (2, 0.444_444_444_444_444_4),
         (3, 0.296_296_296_296_296_2),
@@ -34,34 +34,34 @@ fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
         (10, 0.017_341_529_915_832_606),
     ];
 
-    for (k, share) in known {
-        agrees(&format!("behind by {k}"), found.behind_by(k), share);
+    for (k, probability) in expected {
+        agrees(&format!("behind by {k}"), result.behind_by(k), probability);
     }
 }
 
 /// N = 5, R = W = 2.
 #[test]
 #[ignore = "slow"]
-fn random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
-    let found = reads_and_writes(5, 2, 2);
-    found.assert_reads("stale_rate", "rate", 0.3);
-    let known = [
+fn k_staleness_with_two_of_five_quorums() {
+    let result = run_random_quorums(5, 2, 2);
+    result.assert_reads("stale_rate", "rate", 0.3);
+    let expected = [
         (1, 0.3),
         (2, 0.09),
         (3, 0.027),
         (5, 0.00243),
         (10, 5.9049e-6),
     ];
-    for (k, share) in known {
-        agrees(&format!("behind by {k}"), found.behind_by(k), share);
+    for (k, probability) in expected {
+        agrees(&format!("behind by {k}"), result.behind_by(k), probability);
     }
 }
 
 /// One write per second, so writes do not overlap, with legs W ~ Exp(w), A, R, S ~ Exp(1) per
 /// millisecond.
-fn wars(r: u32, w: u32, mean_of_write_leg: &str, writes: u32, visibility: &str) -> Finding {
+fn run_wars(r: u32, w: u32, mean_write_delay: &str, writes: u32, visibility: &str) -> CaseResult {
     let legs = format!(
-        "legs = {{ write_request.exponential.mean = '{mean_of_write_leg}', \
+        "legs = {{ write_request.exponential.mean = '{mean_write_delay}', \
          write_ack.exponential.mean = '1ms', read_request.exponential.mean = '1ms', \
          read_response.exponential.mean = '1ms' }}"
     );
@@ -79,129 +79,141 @@ fn wars(r: u32, w: u32, mean_of_write_leg: &str, writes: u32, visibility: &str) 
 }
 
 /// Compares sampled writes of the traffic and isolated writes.
-fn wars_both_ways(r: u32, w: u32, mean_of_write_leg: &str) -> [Finding; 2] {
+fn run_wars_tracked_and_isolated(r: u32, w: u32, mean_write_delay: &str) -> [CaseResult; 2] {
     let isolated = "delays = [], isolated_writes = 500_000";
     [
-        wars(r, w, mean_of_write_leg, 2_000_000, "delays = []"),
-        wars(r, w, mean_of_write_leg, 200, isolated),
+        run_wars(r, w, mean_write_delay, 2_000_000, "delays = []"),
+        run_wars(r, w, mean_write_delay, 200, isolated),
     ]
 }
 
 /// The probability that a read is stale some time after the commit.
-struct Stale {
+struct StalePoint {
     millis: f64,
-    share: f64,
+    probability: f64,
 }
 
-fn stale_after(millis: f64, share: f64) -> Stale {
-    Stale { millis, share }
+fn stale_after(millis: f64, probability: f64) -> StalePoint {
+    StalePoint {
+        millis,
+        probability,
+    }
 }
 
 /// WARS (Bailis et al., PVLDB 5(8), 2012, §5.1) with exponential legs in closed form: exp(−R w t) ·
 /// E exp(−R w c) · E exp(−w Σ of the read legs out of the R fastest), where c is the commit time.
 ///
 /// `known` begins with the points for 0 ms and 1 ms.
-fn holds(found: &Finding, decay_per_milli: f64, known: &[Stale], t_of_999_permille: f64) {
-    for &Stale { millis: t, share } in known {
+fn assert_matches_wars(
+    result: &CaseResult,
+    decay_per_milli: f64,
+    expected: &[StalePoint],
+    p999_millis: f64,
+) {
+    for &StalePoint {
+        millis: t,
+        probability,
+    } in expected
+    {
         // The point lies in a bucket 0.1% wide, over which the share decays.
-        let slack = RESOLUTION * t * decay_per_milli * share;
-        agrees_but_for(
+        let slack = RESOLUTION * t * decay_per_milli * probability;
+        agrees_with_slack(
             &format!("stale after {t} ms"),
-            found.stale_after(t),
-            share,
+            result.stale_after(t),
+            probability,
             slack,
         );
     }
 
     // These values are points of the plotted curve and a row of the summary.
-    let in_curve = complement(found.fresh_at("threshold", "*", 0.0));
-    agrees("at once", in_curve, known[0].share);
-    let in_summary = complement(found.read("fresh_at_commit", "rate"));
-    agrees("at once", in_summary, known[0].share);
+    let in_curve = complement(result.fresh_at("threshold", "*", 0.0));
+    agrees("at once", in_curve, expected[0].probability);
+    let in_summary = complement(result.read("fresh_at_commit", "rate"));
+    agrees("at once", in_summary, expected[0].probability);
 
-    let after_1_ms = complement(found.fresh_at("threshold", "*", 0.001));
-    let slack = RESOLUTION * decay_per_milli * known[1].share;
-    agrees_but_for("1 ms", after_1_ms, known[1].share, slack);
+    let after_1_ms = complement(result.fresh_at("threshold", "*", 0.001));
+    let slack = RESOLUTION * decay_per_milli * expected[1].probability;
+    agrees_with_slack("1 ms", after_1_ms, expected[1].probability, slack);
 
-    agrees_in_resolution(
+    agrees_within_resolution(
         "t at 99.9%",
-        millis(found.read("t_visibility", "p99.9")),
-        t_of_999_permille,
+        millis(result.read("t_visibility", "p99.9")),
+        p999_millis,
     );
 }
 
 #[test]
 #[ignore = "slow"]
-fn slow_writes_to_one_of_three() {
-    let known = [
+fn t_visibility_with_slow_writes() {
+    let expected = [
         stale_after(0.0, 0.580_440_955_983_159_4),
         stale_after(1.0, 0.525_204_695_934_126),
         stale_after(5.0, 0.352_055_235_956_697_24),
         stale_after(10.0, 0.213_532_294_520_102_42),
         stale_after(20.0, 0.078_554_141_180_111_11),
     ];
-    for found in wars_both_ways(1, 1, "10ms") {
-        holds(&found, 0.1, &known, 63.637_880_836_189_154);
+    for result in run_wars_tracked_and_isolated(1, 1, "10ms") {
+        assert_matches_wars(&result, 0.1, &expected, 63.637_880_836_189_154);
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn fast_writes_to_one_of_three() {
-    let known = [
+fn t_visibility_with_fast_writes() {
+    let expected = [
         stale_after(0.0, 0.057_053_273_984_490_93),
         stale_after(1.0, 0.001_044_967_163_719_948_1),
         stale_after(5.0, 1.175_955_623_451_13e-10),
         stale_after(10.0, 2.423_825_193_103_289_6e-19),
         stale_after(20.0, 1.029_726_807_320_331_7e-36),
     ];
-    for found in wars_both_ways(1, 1, "250us") {
-        holds(&found, 4.0, &known, 1.010_996_365_661_380_7);
+    for result in run_wars_tracked_and_isolated(1, 1, "250us") {
+        assert_matches_wars(&result, 4.0, &expected, 1.010_996_365_661_380_7);
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn reads_of_two_of_three() {
-    let known = [
+fn t_visibility_with_majority_reads() {
+    let expected = [
         stale_after(0.0, 0.242_697_560_293_628_3),
         stale_after(1.0, 0.198_703_956_309_391_2),
         stale_after(5.0, 0.089_283_442_854_492_41),
         stale_after(10.0, 0.032_845_543_063_173_076),
         stale_after(20.0, 0.004_445_160_873_514_886),
     ];
-    for found in wars_both_ways(2, 1, "10ms") {
-        holds(&found, 0.2, &known, 27.459_080_301_639);
+    for result in run_wars_tracked_and_isolated(2, 1, "10ms") {
+        assert_matches_wars(&result, 0.2, &expected, 27.459_080_301_639);
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn writes_to_two_of_three() {
-    let known = [
+fn t_visibility_with_majority_writes() {
+    let expected = [
         stale_after(0.0, 0.286_779_128_450_177_56),
         stale_after(1.0, 0.259_488_486_133_461_4),
         stale_after(5.0, 0.173_940_333_970_700_24),
         stale_after(10.0, 0.105_500_145_513_884_6),
         stale_after(20.0, 0.038_811_334_575_153_71),
     ];
-    for found in wars_both_ways(1, 2, "10ms") {
-        holds(&found, 0.1, &known, 56.587_123_321_936_964);
+    for result in run_wars_tracked_and_isolated(1, 2, "10ms") {
+        assert_matches_wars(&result, 0.1, &expected, 56.587_123_321_936_964);
     }
 }
 
 /// The first setting with probes, which send real reads.
 #[test]
 #[ignore = "slow"]
-fn probes_agree_with_thresholds() {
-    let found = wars(1, 1, "10ms", 1_000_000, r#"delays = ["0ms", "1ms", "5ms"]"#);
-    for (seconds, share) in [
+fn probes_match_time_to_visibility() {
+    let result = run_wars(1, 1, "10ms", 1_000_000, r#"delays = ["0ms", "1ms", "5ms"]"#);
+    for (seconds, probability) in [
         (0.0, 0.580_440_955_983_159_4),
         (0.001, 0.525_204_695_934_126),
         (0.005, 0.352_055_235_956_697_24),
     ] {
-        let probed = complement(found.fresh_at("probe", "own", seconds));
-        agrees(&format!("stale after {seconds} s"), probed, share);
+        let probed = complement(result.fresh_at("probe", "own", seconds));
+        agrees(&format!("stale after {seconds} s"), probed, probability);
     }
 }
 
@@ -209,15 +221,15 @@ fn probes_agree_with_thresholds() {
 /// is older than the write with probability λ(T − 10)/(1 + λT). Probes represent that client,
 /// because they do not change the cache.
 #[test]
-fn a_remote_cache_hides_a_new_write() {
+fn remote_cache_hides_new_write() {
     let text = edge_and_origin("300000s", "ttl = '60s'")
         .visibility("delays = ['10s'], writes = 1, from = 'edge'")
         .readers("edge", "0.5/s")
         .writers("origin", "0.05/s");
-    let found = run(&text.text());
+    let result = run(&text.text());
     agrees(
         "stale",
-        complement(found.fresh_at("probe", "elsewhere", 10.0)),
+        complement(result.fresh_at("probe", "elsewhere", 10.0)),
         0.806_451_612_903_225_8,
     );
 }
@@ -227,10 +239,10 @@ fn a_remote_cache_hides_a_new_write() {
 /// the density of 0.05 per ms, 0.00707.
 #[test]
 #[ignore = "slow"]
-fn intervals_of_t_visibility_have_the_expected_width() {
-    let found = wars(1, 1, "10ms", 2_000_000, "delays = []");
-    let median = millis(found.read("t_visibility", "p50"));
-    agrees_in_resolution("t at 50%", median, 1.491_801);
+fn t_visibility_interval_has_expected_width() {
+    let result = run_wars(1, 1, "10ms", 2_000_000, "delays = []");
+    let median = millis(result.read("t_visibility", "p50"));
+    agrees_within_resolution("t at 50%", median, 1.491_801);
     let error = standard_error(&median);
     // With 20 trials the standard error is known within a factor of 2 (χ² with 19 degrees of
     // freedom, beyond 0.9999).
@@ -245,8 +257,8 @@ fn intervals_of_t_visibility_have_the_expected_width() {
 /// 0.99^(1/10)).
 #[test]
 #[ignore = "slow"]
-fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
-    let backups = names("b", 10);
+fn broadcast_ends_at_slowest_backup() {
+    let backups = location_names("b", 10);
     let text = scenario()
         .seed(20)
         .times("0s", "40000s")
@@ -259,26 +271,30 @@ fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
         .readers(&backups, "0/s")
         .clients("writers", "primary", "arrivals.every = '2s', mix.write = 1");
 
-    let found = run(&text.text());
+    let result = run(&text.text());
     agrees(
         "all of them",
-        millis(found.read("staleness", "mean")),
+        millis(result.read("staleness", "mean")),
         58.579_365_079_365_076,
     );
-    agrees_in_resolution(
+    agrees_within_resolution(
         "p99",
-        millis(found.read("staleness", "p99")),
+        millis(result.read("staleness", "p99")),
         138.064_735_889_521_96,
     );
 
-    let curve = &found.curves.propagation;
-    let ten = curve
+    let curve = &result.curves.propagation;
+    let near_10_ms = curve
         .iter()
         .find(|point| point.at >= 0.01)
         .expect("some take longer");
 
     // A single backup has it within t with probability 1 - exp(-t / 20 ms). The points lie near
     // round values, where counts are exact.
-    assert!(ten.at < 0.0101, "{}", ten.at);
-    agrees_in_resolution("within 10 ms", ten.estimate, 1.0 - (-ten.at / 0.02).exp());
+    assert!(near_10_ms.at < 0.0101, "{}", near_10_ms.at);
+    agrees_within_resolution(
+        "within 10 ms",
+        near_10_ms.estimate,
+        1.0 - (-near_10_ms.at / 0.02).exp(),
+    );
 }

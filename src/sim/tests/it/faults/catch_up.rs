@@ -9,7 +9,7 @@ use edgelag_test_support::scenario_text::scenario;
 
 /// A write at `a` at 10 s, and a read at `b` at 20 s. A fault separates the two stores from 5 s to
 /// 15 s.
-const TEXT: &str = r#"
+const TEMPLATE: &str = r#"
     trials = 1
     duration = "30s"
     locations.own = { a = {}, b = {} }
@@ -34,30 +34,30 @@ const FAULTS: [&str; 3] = [
     "{ link-down = { to = 'b' } }",
 ];
 
-fn loaded(fault: &str) -> Scenario {
-    load_with_file(&TEXT.replace("FAULT", fault), TRACE)
+fn load_with_fault(fault: &str) -> Scenario {
+    load_with_file(&TEMPLATE.replace("FAULT", fault), TRACE)
 }
 
 /// The number of versions that the read misses.
-fn behind(scenario: &Scenario) -> u32 {
+fn versions_behind(scenario: &Scenario) -> u32 {
     let history = first_history(&scenario.cases[0]);
-    let read = history.records.iter().find(|record| !record.writes());
-    read.expect("there is a read").behind()
+    let read = history.records.iter().find(|record| !record.is_write());
+    read.expect("there is a read").versions_behind()
 }
 
 /// By hand: the store requests what it missed at 15 s, and has it at most 50 ms later.
 #[test]
-fn a_store_that_returns_catches_up() {
+fn recovered_store_catches_up() {
     for fault in FAULTS {
-        let healing = loaded(fault);
-        assert_eq!(behind(&healing), 0, "{fault}");
-        let warnings = healing.warnings().join("\n");
+        let scenario = load_with_fault(fault);
+        assert_eq!(versions_behind(&scenario), 0, "{fault}");
+        let warnings = scenario.warnings().join("\n");
         assert!(!warnings.contains("stale after it"), "{fault}");
     }
 }
 
 /// Whether a warning says that reads stay stale after a site was down.
-fn warns_of_gap(quorum: &str, fault: &str) -> bool {
+fn warns_about_gap(quorum: &str, fault: &str) -> bool {
     let text = formatdoc! {"
         trials = 2
         duration = '9s'
@@ -84,11 +84,11 @@ fn warns_of_gap(quorum: &str, fault: &str) -> bool {
 /// Quorums without any repair have the same gap, unless each read asks a replica that has the
 /// write. Faults of caches and clocks make no replica miss a write.
 #[test]
-fn quorums_without_repair_are_warned_of() {
-    assert!(warns_of_gap("r = 1, w = 2", "at = 'FRA'"));
-    assert!(!warns_of_gap("r = 2, w = 2", "at = 'FRA'"));
-    assert!(!warns_of_gap("r = 1, w = 2, hints = {}", "at = 'FRA'"));
-    assert!(!warns_of_gap(
+fn partial_quorum_without_repair_warns() {
+    assert!(warns_about_gap("r = 1, w = 2", "at = 'FRA'"));
+    assert!(!warns_about_gap("r = 2, w = 2", "at = 'FRA'"));
+    assert!(!warns_about_gap("r = 1, w = 2, hints = {}", "at = 'FRA'"));
+    assert!(!warns_about_gap(
         "r = 1, w = 2",
         "at = 'FRA', caches_only = true"
     ));
@@ -96,7 +96,7 @@ fn quorums_without_repair_are_warned_of() {
 
 /// The milliseconds at which reads begin that miss the whole outage of their follower. Asserts that
 /// all other reads miss only the writes that are on their way.
-fn times_of_old_reads(policy: &str, serves: bool) -> Vec<u64> {
+fn outdated_read_times(policy: &str, serves: bool) -> Vec<u64> {
     let text = scenario()
         .trials(1)
         .times("0s", "25s")
@@ -115,14 +115,18 @@ fn times_of_old_reads(policy: &str, serves: bool) -> Vec<u64> {
 
     let mut times = Vec::new();
     for record in history.records {
-        if record.writes() {
+        if record.is_write() {
             continue;
         }
-        let behind = record.behind();
+        let behind = record.versions_behind();
         if behind >= 1_000 {
-            times.push(record.begun.as_nanos() / 1_000_000);
+            times.push(record.started_at.as_nanos() / 1_000_000);
         } else {
-            assert!(behind <= 21, "{policy}: {behind} at {:?}", record.begun);
+            assert!(
+                behind <= 21,
+                "{policy}: {behind} at {:?}",
+                record.started_at
+            );
         }
     }
     times
@@ -135,7 +139,7 @@ fn times_of_old_reads(policy: &str, serves: bool) -> Vec<u64> {
 /// `serves = false`, others answer. Afterward it lags by 100 ms, 10 writes, as before. A backup
 /// needs 0.8 s more to open its connection, and then 80 ms more for the writes of that time.
 #[test]
-fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
+fn recovered_follower_serves_stale_data_until_caught_up() {
     for (policy, caught_up) in [
         (
             "consensus = { leader = 'a', reads = 'local' }",
@@ -143,12 +147,12 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
         ),
         ("primary-backup = { primary = 'a' }", 22_080..22_110),
     ] {
-        let times = times_of_old_reads(policy, true);
+        let times = outdated_read_times(policy, true);
         let [first, last] = [times[0], times[times.len() - 1]];
         assert!((20_000..20_010).contains(&first), "{policy}: {first}");
         assert!(caught_up.contains(&last), "{policy}: {last}");
 
-        assert!(times_of_old_reads(policy, false).is_empty(), "{policy}");
+        assert!(outdated_read_times(policy, false).is_empty(), "{policy}");
     }
 }
 
@@ -157,6 +161,6 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
 fn every_preset_heals() {
     for preset in scenarios::presets() {
         let policy = &load(&cards::workload(preset.name)).cases[0].namespaces[0].policy;
-        assert!(!policy.keeps_gaps(), "{}", preset.name);
+        assert!(!policy.stays_stale_after_faults(), "{}", preset.name);
     }
 }

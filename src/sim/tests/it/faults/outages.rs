@@ -32,7 +32,7 @@ const HINTS: &str = r#"
 "#;
 
 /// The number of versions that the reads at `n3` miss.
-fn behind(limit: &str) -> Vec<u32> {
+fn versions_behind(limit: &str) -> Vec<u32> {
     let trace = indoc! {"
         time,key,op,location
         10,early,set,n1
@@ -46,8 +46,8 @@ fn behind(limit: &str) -> Vec<u32> {
     let reads = history
         .records
         .iter()
-        .filter(|record| !record.writes())
-        .map(Record::behind);
+        .filter(|record| !record.is_write())
+        .map(Record::versions_behind);
     reads.collect()
 }
 
@@ -55,18 +55,18 @@ fn behind(limit: &str) -> Vec<u32> {
 /// `max_hint_window` (`StorageProxy.shouldHint`): 4 s at the first write, 29 s at the second.
 /// Stored hints are delivered whatever their age.
 #[test]
-fn no_hints_are_stored_beyond_the_hint_window() {
-    assert_eq!(behind(r#"window = "20s""#), [0, 1]);
-    assert_eq!(behind(r#"window = "3s""#), [1, 1]);
-    assert_eq!(behind(r#"window = "29s""#), [0, 0]);
-    assert_eq!(behind(""), [0, 0]);
+fn hints_stop_after_hint_window() {
+    assert_eq!(versions_behind(r#"window = "20s""#), [0, 1]);
+    assert_eq!(versions_behind(r#"window = "3s""#), [1, 1]);
+    assert_eq!(versions_behind(r#"window = "29s""#), [0, 0]);
+    assert_eq!(versions_behind(""), [0, 0]);
 }
 
 /// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s. Until then its
 /// reads fail, which is not stale; then it reads from the primary. Back up, the replica has caught
 /// up after five round trips of 40 ms. If it serves until then, the reader loses the write again.
 #[test]
-fn propagation_follows_the_replica_that_a_location_reads() {
+fn staleness_tracks_serving_replica() {
     for (written, serves, seconds) in [
         (1.2, false, 0.0),
         (2.0, false, 0.0),
@@ -93,8 +93,8 @@ fn propagation_follows_the_replica_that_a_location_reads() {
         "#};
 
         let trace = format!("time,key,op\n{written},k,set\n");
-        let found = run_all(&load_with_file(&text, &trace)).remove(0);
-        let measured = found.read("staleness", "mean").value;
+        let result = run_all(&load_with_file(&text, &trace)).remove(0);
+        let measured = result.read("staleness", "mean").value;
         assert!(
             (measured - seconds).abs() < 1e-4,
             "{measured} s instead of {seconds} s:\n{text}"
@@ -105,7 +105,7 @@ fn propagation_follows_the_replica_that_a_location_reads() {
 /// By hand. The reader's replica has the write at 2 s after 20 ms. The write still spreads to Tokyo
 /// when that replica loses it with its disk at 5 s. But it answers no reads until it has a copy.
 #[test]
-fn a_replica_without_its_disk_is_not_stale() {
+fn disk_loss_adds_no_staleness() {
     let text = indoc! {r#"
         trials = 1
         duration = "12s"
@@ -129,15 +129,15 @@ fn a_replica_without_its_disk_is_not_stale() {
         detection_time = "2s"
     "#};
 
-    let found = run_all(&load_with_file(text, "time,key,op\n2,k,set\n")).remove(0);
-    assert!((found.read("staleness", "mean").value - 0.02).abs() < 1e-4);
+    let result = run_all(&load_with_file(text, "time,key,op\n2,k,set\n")).remove(0);
+    assert!((result.read("staleness", "mean").value - 0.02).abs() < 1e-4);
 }
 
 /// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a
 /// third of the reads fail, because each read asks one random replica. Afterward no read asks the
 /// failed one.
 #[test]
-fn random_reads_avoid_replicas_that_are_known_to_be_down() {
+fn random_reads_skip_replicas_marked_down() {
     let text = scenario()
         .seed(3)
         .times("0s", "150s")
@@ -159,10 +159,10 @@ fn random_reads_avoid_replicas_that_are_known_to_be_down() {
         ),
         text.table("fault.dead", &format!("what.site-down.at = 'n3', {when}")),
     ] {
-        let found = run(&text.text());
+        let result = run(&text.text());
         agrees(
             "availability",
-            found.availability("read"),
+            result.availability("read"),
             1.0 - 20.0 / 3.0 / 150.0,
         );
     }
@@ -174,8 +174,8 @@ fn random_reads_avoid_replicas_that_are_known_to_be_down() {
 /// contains two others.
 #[test]
 #[ignore = "slow"]
-fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
-    for (nodes, failed, share) in [
+fn only_keys_on_both_failed_nodes_are_unavailable() {
+    for (nodes, failed, unavailable_fraction) in [
         ("n1 n2 n3 n4", "'n3', 'n4'", 0.5),
         ("n1 n2 n3 n4", "'n2', 'n4'", 0.5),
         ("n1 n2 n3 n4 n5", "'n3', 'n4'", 0.4),
@@ -197,12 +197,12 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
                 "arrivals.poisson = '50/s', mix = { read = 1, write = 1 }",
             );
 
-        let found = run(&text.text());
+        let result = run(&text.text());
         for op in ["write", "read"] {
-            let answered = found.availability(op);
-            agrees_within(0.02, failed, answered, 1.0 - share, 0.0);
+            let availability = result.availability(op);
+            agrees_within(0.02, failed, availability, 1.0 - unavailable_fraction, 0.0);
         }
-        assert_eq!(found.read("stale_rate", "rate").value, 0.0);
+        assert_eq!(result.read("stale_rate", "rate").value, 0.0);
     }
 }
 
@@ -211,19 +211,19 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
 /// random replica take 60 ms instead of 10 ms. Half of the reads with LOCAL_QUORUM at `n2` ask
 /// `n1`, too, and then `n3`: 50 ms, and 10 ms between nodes. The others ask `n3` at once.
 #[test]
-fn hedged_reads_of_a_quorum_avoid_a_failed_replica() {
+fn hedged_quorum_reads_bypass_failed_replica() {
     let random = "r = 1, w = 1, coordinator = 'local', reads_to = 'random'";
-    assert_mean_of_hedged_reads("n1 n2 n3", "dc", random, 10.0 + 50.0 / 3.0);
+    assert_hedged_read_latency("n1 n2 n3", "dc", random, 10.0 + 50.0 / 3.0);
 
     let regions = "scope = 'local', regions = [['n1', 'n2', 'n3'], ['m1', 'm2', 'm3']]";
     let nearest = format!("r = 2, w = 2, reads_to = 'nearest', {regions}");
-    assert_mean_of_hedged_reads("n1 n2 n3 m1 m2 m3", "n2", &nearest, 10.0 + 50.0 / 2.0);
+    assert_hedged_read_latency("n1 n2 n3 m1 m2 m3", "n2", &nearest, 10.0 + 50.0 / 2.0);
 }
 
 /// Asserts that all reads succeed while `n1` is down, in `expected` milliseconds on average.
 #[track_caller]
-fn assert_mean_of_hedged_reads(replicas: &str, client: &str, settings: &str, expected: f64) {
-    let unnoticed =
+fn assert_hedged_read_latency(replicas: &str, client: &str, settings: &str, expected_ms: f64) {
+    let undetected_outage =
         "what.replica-down.at = 'n1', start = '0s', for = '100s', detection_time = '100s'";
     let text = scenario()
         .seed(3)
@@ -233,13 +233,17 @@ fn assert_mean_of_hedged_reads(replicas: &str, client: &str, settings: &str, exp
             replicas,
             &format!("quorum = {{ {settings}, hedge = '50ms' }}"),
         )
-        .table("fault.outage", unnoticed)
+        .table("fault.outage", undetected_outage)
         .with("timeout = '1s'")
         .readers(client, "50/s");
 
-    let found = run(&text.text());
-    assert_eq!(found.availability("read").value, 1.0, "{settings}");
-    agrees(settings, millis(found.read("latency", "mean")), expected);
+    let result = run(&text.text());
+    assert_eq!(result.availability("read").value, 1.0, "{settings}");
+    agrees(
+        settings,
+        millis(result.read("latency", "mean")),
+        expected_ms,
+    );
 }
 
 /// One of three nodes of a remote region is down for 100 of 150 s, which the others notice after
@@ -248,7 +252,7 @@ fn assert_mean_of_hedged_reads(replicas: &str, client: &str, settings: &str, exp
 /// although two of its nodes are up.
 #[test]
 #[ignore = "slow"]
-fn writes_through_a_failed_node_are_lost_until_others_notice_it() {
+fn writes_via_failed_forwarder_fail_until_detection() {
     let regions = "regions = [['a1', 'a2', 'a3'], ['b1', 'b2', 'b3']]";
     let policy = format!("quorum = {{ r = 2, w = 2, scope = 'each', {regions} }}");
     let text = scenario()
@@ -263,14 +267,14 @@ fn writes_through_a_failed_node_are_lost_until_others_notice_it() {
         )
         .writers("a1", "50/s");
 
-    let answered = run(&text.text()).availability("write");
-    agrees("answered", answered, 1.0 - 20.0 / 3.0 / 150.0);
+    let availability = run(&text.text()).availability("write");
+    agrees("answered", availability, 1.0 - 20.0 / 3.0 / 150.0);
 }
 
 /// `max-age=0, stale-if-error=60` (RFC 5861): each read asks the store, and gets the last value
 /// while the store is down.
 #[test]
-fn entries_with_a_zero_ttl_are_served_while_the_store_is_down() {
+fn stale_if_error_serves_zero_ttl_entries() {
     let text = scenario()
         .trials(1)
         .times("0s", "60s")
@@ -284,15 +288,15 @@ fn entries_with_a_zero_ttl_are_served_while_the_store_is_down() {
         )
         .visibility("")
         .clients("c", "FRA", "arrivals.every = '1s'");
-    let found = run(&text.text());
-    assert_eq!(found.availability("read").value, 1.0);
+    let result = run(&text.text());
+    assert_eq!(result.availability("read").value, 1.0);
 }
 
 /// Two of three voters are down from 10 s to 30 s. The leader answers until its lease of 1 s
 /// expires, and again after the outage. Requests that begin less than the timeout of 500 ms before
 /// that also get a response.
 #[test]
-fn a_leader_without_a_majority_answers_until_its_lease_ends() {
+fn leader_without_majority_serves_until_lease_expires() {
     let text = scenario()
         .trials(1)
         .times("0s", "40s")
@@ -312,11 +316,11 @@ fn a_leader_without_a_majority_answers_until_its_lease_ends() {
 
     let history = first_history(&load(&text.text()).cases[0]);
     for record in history.records {
-        let begun = record.begun.as_nanos() as f64 / 1e9;
+        let started_at = record.started_at.as_nanos() as f64 / 1e9;
         assert_eq!(
             record.failure().is_some(),
-            (11.0..=29.5).contains(&begun),
-            "{begun} s"
+            (11.0..=29.5).contains(&started_at),
+            "{started_at} s"
         );
     }
 }
@@ -327,7 +331,7 @@ fn a_leader_without_a_majority_answers_until_its_lease_ends() {
 /// nothing, so reads return the same version until 30 s. Reads that need all replicas are rejected,
 /// too.
 #[test]
-fn operations_without_enough_known_replicas_are_rejected_at_once() {
+fn operations_fail_fast_without_enough_live_replicas() {
     let policies = [
         ("quorum = { r = 1, w = 3 }", OpKind::Write),
         ("quorum = { r = 1, w = 1, scope = 'each' }", OpKind::Write),
@@ -338,7 +342,7 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
         ("quorum = { r = 3, w = 1 }", OpKind::Read),
     ];
 
-    for (policy, rejected) in policies {
+    for (policy, rejected_kind) in policies {
         let text = scenario()
             .trials(1)
             .times("0s", "40s")
@@ -352,28 +356,28 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
             .clients("writer", "a", "arrivals.every = '70ms', mix.write = 1");
 
         let history = first_history(&load(&text.text()).cases[0]);
-        let mut seen = Vec::new();
+        let mut versions = Vec::new();
         for record in history.records {
-            let begun = record.begun.as_nanos() as f64 / 1e9;
-            let waited = record.ended().since(record.begun);
-            let expected = match begun {
-                _ if record.kind != rejected => None,
+            let started_at = record.started_at.as_nanos() as f64 / 1e9;
+            let latency = record.ended_at().since(record.started_at);
+            let expected = match started_at {
+                _ if record.kind != rejected_kind => None,
                 10.0..12.0 => Some((Failure::TimedOut, Duration::from_millis(500))),
                 12.0..30.0 => Some((Failure::Unavailable, Duration::ZERO)),
                 _ => None,
             };
             assert_eq!(
-                record.failure().map(|failure| (failure, waited)),
+                record.failure().map(|failure| (failure, latency)),
                 expected,
-                "{policy}, {begun} s"
+                "{policy}, {started_at} s"
             );
 
-            if record.kind == OpKind::Read && (12.0..30.0).contains(&begun) {
-                seen.push(record.version());
+            if record.kind == OpKind::Read && (12.0..30.0).contains(&started_at) {
+                versions.push(record.version());
             }
         }
 
-        seen.dedup();
-        assert_eq!(seen.len(), 1, "{policy}: {seen:?}");
+        versions.dedup();
+        assert_eq!(versions.len(), 1, "{policy}: {versions:?}");
     }
 }

@@ -6,13 +6,13 @@ use indoc::{formatdoc, indoc};
 use edgelag_base::Failure;
 use edgelag_experiment::{self as experiment, CaseSummary, Scope};
 use edgelag_model::case::{
-    IncidentKind, MetricKey, MetricName, Phase, SegmentPosition, Stage, Stat, TimeGrid, Timing,
-    UnknownPhase,
+    IncidentKind, IncidentTiming, MetricKey, MetricName, Phase, SegmentPosition, Stage, Stat,
+    TimeGrid, UnknownPhase,
 };
 use edgelag_model::workload::OpKind::{self, Read, Write};
-use edgelag_sim::counters::Observations;
+use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, run_trial};
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::incidents::{BURST, OUTAGE, TWO_SITES, site_down};
 use edgelag_test_support::lab::{self, complement, load, load_with};
@@ -43,12 +43,12 @@ mix.write = 1
 fn summary(text: &str, settings: &[&str]) -> CaseSummary {
     let settings: Vec<String> = settings.iter().map(|&text| text.to_owned()).collect();
     let scenario = load_with(text, &settings);
-    let outcomes = lab::outcomes(&scenario);
-    experiment::summarize(&outcomes).cases()[0].clone()
+    let trials = lab::run_cases(&scenario);
+    experiment::summarize(&trials).cases()[0].clone()
 }
 
 #[track_caller]
-fn estimate(summary: &CaseSummary, scope: &Scope, measure: MetricKey) -> Estimate {
+fn estimate(summary: &CaseSummary, scope: &Scope, measure: MetricKey) -> IntervalEstimate {
     let row = summary.get(scope, measure);
     row.unwrap_or_else(|| panic!("no {measure:?} in {scope:?}"))
         .estimate
@@ -67,13 +67,13 @@ fn kv_in(stage: Stage) -> Scope {
 }
 
 #[track_caller]
-fn longest_outage(summary: &CaseSummary, op: OpKind) -> Estimate {
+fn longest_outage(summary: &CaseSummary, op: OpKind) -> IntervalEstimate {
     let measure = MetricKey::new(op, MetricName::LongestOutage, Stat::PerIncident);
     estimate(summary, &kv(), measure)
 }
 
 #[track_caller]
-fn assert_near(estimate: Estimate, expected: f64, tolerance: f64) {
+fn assert_near(estimate: IntervalEstimate, expected: f64, tolerance: f64) {
     let is_near = (estimate.value - expected).abs() <= tolerance;
     assert!(is_near, "{estimate:?} instead of {expected}");
 }
@@ -81,7 +81,7 @@ fn assert_near(estimate: Estimate, expected: f64, tolerance: f64) {
 /// The burst offers a load of 400/s × 5 ms = 2, so the server is always busy, and serves 200 of 400
 /// reads per second. Before and after it, the load is 0.25.
 #[test]
-fn a_burst_that_overloads_a_server_is_seen() {
+fn phase_metrics_show_burst_overload() {
     let summary = summary(BURST, &[]);
     let site = Scope::ALL.at("IAD");
 
@@ -119,13 +119,13 @@ fn a_burst_that_overloads_a_server_is_seen() {
 
     // A read waits for the 100 reads in the queue.
     let median = estimate(&summary, &kv_in(Stage::During), MetricKey::READ_P50);
-    let usual = estimate(&summary, &kv_in(Stage::Before), MetricKey::READ_P50);
-    assert_near(median, usual.value + 0.5, 0.01);
+    let baseline = estimate(&summary, &kv_in(Stage::Before), MetricKey::READ_P50);
+    assert_near(median, baseline.value + 0.5, 0.01);
 }
 
 /// Three times the 50 reads per second are a load of 0.75.
 #[test]
-fn a_peak_of_all_traffic_is_an_incident() {
+fn traffic_peak_counts_as_incident() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
         {steady}[peak.sale]
@@ -143,7 +143,7 @@ fn a_peak_of_all_traffic_is_an_incident() {
 }
 
 #[test]
-fn check_warns_of_the_load_during_a_peak() {
+fn warns_about_overload_during_peak() {
     assert_eq!(
         load(BURST).warnings(),
         [
@@ -157,7 +157,7 @@ fn check_warns_of_the_load_during_a_peak() {
 /// Each replica has a load of 10/s × 60 ms = 0.6, and twice as much if it takes over the other's
 /// clients.
 #[test]
-fn check_warns_of_the_load_that_a_fault_moves() {
+fn warns_about_overload_after_failover() {
     let servers = indoc! {"
         [site.all]
         at = ['a', 'b']
@@ -187,7 +187,7 @@ fn check_warns_of_the_load_that_a_fault_moves() {
 /// peak, and the interval must cover that.
 #[test]
 #[ignore = "slow"]
-fn a_steady_load_has_no_peak_by_chance() {
+fn steady_load_has_no_spurious_peak() {
     const RUNS: u32 = 40;
     let steady = BURST.split("[client.sale]").next().unwrap();
 
@@ -207,7 +207,7 @@ fn a_steady_load_has_no_peak_by_chance() {
 
 /// The burst offers 50/s + 110/s, a load of 0.8, for a sixth of a slice.
 #[test]
-fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
+fn sub_slice_peak_is_not_diluted() {
     let text = BURST.replace(
         r#"for = "60s", rate = "350/s""#,
         r#"for = "5s", rate = "110/s""#,
@@ -222,7 +222,7 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
 /// It's shorter than a minute, so its mean of 0.5 counts. A slice is 4 s or 30 s wide.
 #[test]
 #[ignore = "slow"]
-fn a_short_peak_has_its_mean_load_at_any_duration() {
+fn short_peak_reports_mean_load_at_any_duration() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
         {steady}[peak.sale]
@@ -241,7 +241,7 @@ fn a_short_peak_has_its_mean_load_at_any_duration() {
 /// The usual load is 20/s × 35 ms = 0.7. The peak offers twice as much, but only for 48 reads of a
 /// trial, which is too few to stand out among all slices.
 #[test]
-fn a_peak_of_few_requests_is_the_peak_load() {
+fn measures_peak_load_from_few_requests() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
         {steady}[peak.sale]
@@ -262,7 +262,7 @@ fn a_peak_of_few_requests_is_the_peak_load() {
 /// By hand. `a` is down from 20 s to 40 s, and `b` from 30 s to 60 s. Both send 10 reads per
 /// second.
 #[test]
-fn each_incident_has_its_phases() {
+fn each_incident_has_separate_phases() {
     let faults = site_down("one", "a", 20, 20) + &site_down("two", "b", 30, 30);
     let text = format!("{TWO_SITES}{faults}");
     let summary = summary(&text, &[]);
@@ -271,7 +271,7 @@ fn each_incident_has_its_phases() {
         let scope = kv().in_phase(phase);
         complement(estimate(&summary, &scope, MetricKey::READ_ERROR_RATE))
     };
-    let named = |stage, name| case.phase(stage, name).unwrap();
+    let incident_phase = |stage, name| case.phase(stage, name).unwrap();
 
     assert_near(availability(Phase::for_all(Stage::Before)), 1.0, 0.0);
     assert_near(
@@ -280,8 +280,16 @@ fn each_incident_has_its_phases() {
         1e-9,
     );
     assert_near(availability(Phase::for_all(Stage::After)), 1.0, 0.0);
-    assert_near(availability(named(Stage::During, "one")), 10.0 / 40.0, 1e-9);
-    assert_near(availability(named(Stage::During, "two")), 20.0 / 60.0, 1e-9);
+    assert_near(
+        availability(incident_phase(Stage::During, "one")),
+        10.0 / 40.0,
+        1e-9,
+    );
+    assert_near(
+        availability(incident_phase(Stage::During, "two")),
+        20.0 / 60.0,
+        1e-9,
+    );
 
     // The worst location is `b`. Its requests time the outage to within one gap.
     assert_near(longest_outage(&summary, Read), 30.0, 0.1);
@@ -292,13 +300,13 @@ fn each_incident_has_its_phases() {
 }
 
 #[test]
-fn a_single_incident_has_the_phases_of_all() {
+fn single_incident_uses_combined_phases() {
     let case = &load(BURST).cases[0];
     let [sale] = &case.incidents()[..] else {
         panic!("{:?}", case.incidents());
     };
     assert_eq!(sale.kind, IncidentKind::Bursts);
-    let Timing::Fixed(periods) = &sale.timing else {
+    let IncidentTiming::Fixed(periods) = &sale.timing else {
         panic!("{sale:?}");
     };
     assert_eq!(periods[0].end.as_secs_f64(), 120.0);
@@ -310,7 +318,7 @@ fn a_single_incident_has_the_phases_of_all() {
 
 /// 300 faults of 100 ms each fail one read, half of those that begin during them.
 #[test]
-fn hundreds_of_incidents_have_phases_only_together() {
+fn many_incidents_have_only_combined_phases() {
     let faults: Vec<String> = (0..300)
         .map(|index| {
             let from = 20_000 + 200 * index;
@@ -326,8 +334,8 @@ fn hundreds_of_incidents_have_phases_only_together() {
 
     let case = &load(&text).cases[0];
     assert!(case.separate_incidents().is_empty());
-    let named = case.phase(Stage::During, "f7");
-    assert_eq!(named, Err(UnknownPhase::TooManyIncidents));
+    let phase = case.phase(Stage::During, "f7");
+    assert_eq!(phase, Err(UnknownPhase::TooManyIncidents));
 
     let summary = summary(&text, &[]);
     let during = complement(estimate(
@@ -341,7 +349,7 @@ fn hundreds_of_incidents_have_phases_only_together() {
 /// The burst leaves a queue of a minute. Each later read times out and is sent five times, which is
 /// a load of 1.25. So the queue never shrinks, and all reads fail.
 #[test]
-fn failures_that_outlast_a_peak_are_seen() {
+fn recovery_phase_shows_retry_storm() {
     let storm = [
         "site.origin.queue=off",
         "client.base.timeout=1s",
@@ -363,7 +371,7 @@ fn failures_that_outlast_a_peak_are_seen() {
 /// The shortest elections stall no write for a full second, so this holds only on average.
 #[test]
 #[ignore = "slow"]
-fn the_time_without_a_leader_is_seen_without_failures() {
+fn election_counts_as_outage_without_errors() {
     for settings in [&[][..], &["duration=10min", "trials=12"]] {
         let summary = summary(ELECTION, settings);
         let errors = MetricKey::rate(Write, MetricName::ErrorRate);
@@ -375,14 +383,14 @@ fn the_time_without_a_leader_is_seen_without_failures() {
 
 /// Reads arrive every 20 s, so at most one per trial meets the 15-second fault.
 #[test]
-fn rare_arrivals_trace_an_outage_across_trials() {
+fn measures_outage_from_sparse_arrivals_across_trials() {
     let text = format!("{TWO_SITES}{}", site_down("short", "a", 30, 15));
     let summary = summary(&text, &["client.users.arrivals.every=20s", "trials=100"]);
     assert_near(longest_outage(&summary, Read), 15.0, 0.5);
 }
 
 #[test]
-fn an_outage_until_the_end_lasts_at_least_that_long() {
+fn censored_outage_gives_lower_bound() {
     let summary = summary(OUTAGE, &["duration=100s", "fault.outage.start=40s"]);
 
     let longest = longest_outage(&summary, Read);
@@ -393,7 +401,7 @@ fn an_outage_until_the_end_lasts_at_least_that_long() {
 
 /// The second outage lasts for an hour, of which the trials see less than of the first one.
 #[test]
-fn an_outage_that_has_hardly_begun_gives_a_lower_bound() {
+fn short_censored_outage_still_gives_lower_bound() {
     let early = site_down("early", "a", 20, 10);
     let late = site_down("late", "a", 95, 3600);
     let summary = summary(&format!("{TWO_SITES}{early}{late}"), &[]);
@@ -406,7 +414,7 @@ fn an_outage_that_has_hardly_begun_gives_a_lower_bound() {
 /// Asserts that each measured request and nanosecond lies in exactly one segment. Returns the
 /// number of requests during incidents.
 #[track_caller]
-fn assert_phases_add_up(trial: &Observations, grid: &TimeGrid) -> u64 {
+fn assert_phases_add_up(trial: &TrialResult, grid: &TimeGrid) -> u64 {
     let mut segments: Vec<usize> = (0..grid.segments().len()).collect();
     if segments.is_empty() {
         return 0;
@@ -438,15 +446,15 @@ fn assert_phases_add_up(trial: &Observations, grid: &TimeGrid) -> u64 {
     let during = trial.restricted_to(&segments).namespaces;
     during
         .iter()
-        .flat_map(|tally| OpKind::ALL.map(|kind| tally.all.op(kind).started()))
+        .flat_map(|counters| OpKind::ALL.map(|kind| counters.all.op(kind).started()))
         .sum()
 }
 
 /// The general execution counts in order of time, and the direct one in another order and in parts.
 #[test]
 #[ignore = "slow"]
-fn phases_add_up_and_do_not_depend_on_the_execution() {
-    let mut during = 0;
+fn phases_add_up_in_both_execution_modes() {
+    let mut incident_ops = 0;
     let scenarios = Scenarios::all_settings().sometimes(Feature::Faults, 50);
     scenarios.check(100, |sample| {
         let case = sample.case();
@@ -455,12 +463,15 @@ fn phases_add_up_and_do_not_depend_on_the_execution() {
             return;
         }
 
-        let general = run_trial(case, 0, Execution::General, 1, &|_| true).unwrap();
-        let mut direct = run_trial(case, 0, Execution::Direct, 3, &|_| true).unwrap();
-        direct.events = general.events;
-        assert!(general.to_bytes() == direct.to_bytes());
+        let sequential = run_trial(case, 0, Execution::Sequential, 1, &|_| true).unwrap();
+        let mut partitioned = run_trial(case, 0, Execution::Partitioned, 3, &|_| true).unwrap();
+        partitioned.events = sequential.events;
+        assert!(sequential.to_bytes() == partitioned.to_bytes());
 
-        during += assert_phases_add_up(&direct, &TimeGrid::new(case));
+        incident_ops += assert_phases_add_up(&partitioned, &TimeGrid::new(case));
     });
-    assert!(during > 2_000, "only {during} operations met an incident");
+    assert!(
+        incident_ops > 2_000,
+        "only {incident_ops} operations met an incident"
+    );
 }

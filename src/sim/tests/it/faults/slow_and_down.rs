@@ -34,24 +34,27 @@ fn slow_server(faults: &[(&str, f64)]) -> String {
 /// 0, waits 6k ms. The first one afterward waits 63 * 16 ms less 63 * 10 ms, and each later one
 /// 6 ms less than the one before. Factors of simultaneous faults multiply.
 #[test]
-fn a_slow_server_delays_requests_started_during_the_fault() {
+fn slowdown_delays_requests_started_during_fault() {
     let waited_during: u128 = (0..63).map(|k| 6 * k).sum();
     let waited_after: u128 = (0..63).map(|k| 378 - 6 * k).sum();
     let busy_nanos = 63 * 16_000_000 + 937 * 4_000_000;
 
     for faults in [&[("one", 4.0)][..], &[("one", 2.0), ("two", 2.0)]] {
         let trial = trial(&slow_server(faults));
-        let site = &trial.stations[0];
-        assert_eq!(site.waits.count(), 1_000);
-        assert_eq!(site.waits.sum() / 1_000_000, waited_during + waited_after);
+        let station = &trial.stations[0];
+        assert_eq!(station.waits.count(), 1_000);
+        assert_eq!(
+            station.waits.sum() / 1_000_000,
+            waited_during + waited_after
+        );
         // The last service can end after the end of the trial, which cuts off less than 4 ms.
-        assert_eq!(site.busy.next_multiple_of(4_000_000), busy_nanos);
+        assert_eq!(station.busy.next_multiple_of(4_000_000), busy_nanos);
     }
 }
 
 /// The load is 16 ms of service in every 10 ms.
 #[test]
-fn a_server_that_a_fault_overloads_is_warned_of() {
+fn warns_about_overload_from_slowdown() {
     let warnings = load(&slow_server(&[("one", 4.0)])).warnings().concat();
     assert!(
         warnings.contains("servers of here is 1.60 during `fault.one`"),
@@ -73,7 +76,7 @@ fn a_server_that_a_fault_overloads_is_warned_of() {
 /// plus 50k ms, as before the fault. Lost values do not count as egress. The site's own clients can
 /// use it as soon as the fault ends, although others had noticed the fault.
 #[test]
-fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
+fn site_failure_drops_queued_responses() {
     let text = scenario()
         .trials(1)
         .times("0s", "20s")
@@ -98,7 +101,7 @@ fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
 /// The same for responses to clients elsewhere, which time out. In the second before the failure
 /// nine values leave, and part of a tenth.
 #[test]
-fn remote_clients_get_no_value_from_a_failed_link() {
+fn dropped_responses_time_out_at_remote_clients() {
     let text = scenario()
         .trials(1)
         .times("0s", "20s")
@@ -129,7 +132,7 @@ fn remote_clients_get_no_value_from_a_failed_link() {
 /// A sweep may start with an additional delay of zero, which equals a link without the fault: 80 ms
 /// round trip, and 180 ms with 50 ms more each way.
 #[test]
-fn a_slow_link_may_have_no_added_delay() {
+fn slow_link_accepts_zero_added_delay() {
     let text = scenario()
         .trials(1)
         .times("0s", "100s")
@@ -149,10 +152,10 @@ fn a_slow_link_may_have_no_added_delay() {
         );
 
     let scenario = load(&text.text());
-    let outcomes =
-        experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it runs");
+    let results =
+        experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true).expect("it runs");
     for (case, expected) in [(0, 80.0), (1, 180.0)] {
-        let reads = outcomes[case].trials[0].namespaces[0].all.op(OpKind::Read);
+        let reads = results[case].trials[0].namespaces[0].all.op(OpKind::Read);
         let slowest = reads.latency.max().expect("there are reads") as f64 / 1e6;
         assert!((slowest / expected - 1.0).abs() < 0.01, "{slowest} ms");
     }

@@ -15,7 +15,7 @@ fn cluster(policy: &str) -> ScenarioText {
 }
 
 #[test]
-fn with_only_a_duration_an_incident_is_in_the_middle_of_the_measured_time() {
+fn incident_without_start_is_centered_in_measurement_window() {
     let text = cluster("multi-primary = {}")
         .table("fault.down", "what.replica-down.at = 'a', for = '20s'")
         .table("peak.sale", "factor = 2, for = '50s'");
@@ -30,7 +30,7 @@ fn with_only_a_duration_an_incident_is_in_the_middle_of_the_measured_time() {
 /// A fault that starts 99 s before the measurement has been detected by then, and a new leader has
 /// taken over. The steady state is the same from the first instant, so it needs no warm-up.
 #[test]
-fn without_timing_a_fault_is_the_steady_state() {
+fn untimed_fault_is_steady_state() {
     for policy in [
         "multi-primary = {}",
         "quorum = { r = 2, w = 2 }",
@@ -39,30 +39,30 @@ fn without_timing_a_fault_is_the_steady_state() {
     ] {
         let down = "what.replica-down.at = 'a'";
         let steady = cluster(policy).table("fault.down", down).text();
-        let old = cluster(policy).table("fault.down", &format!("{down}, start = '1s'"));
+        let early_fault = cluster(policy).table("fault.down", &format!("{down}, start = '1s'"));
 
-        let expected = run(&old.text());
-        let found = run(&steady);
-        let at_once = run(&steady.replace("warmup = '100s'", "warmup = '0s'"));
+        let expected = run(&early_fault.text());
+        let actual = run(&steady);
+        let no_warmup = run(&steady.replace("warmup = '100s'", "warmup = '0s'"));
 
         for stat in ["p50", "p99"] {
             let latency = expected.write("latency", stat).value;
             assert!(latency >= 0.01, "{policy}: writes leave their location");
-            assert_eq!(found.write("latency", stat).value, latency, "{policy}");
+            assert_eq!(actual.write("latency", stat).value, latency, "{policy}");
         }
         assert_eq!(
-            found.read("stale_rate", "rate").value,
+            actual.read("stale_rate", "rate").value,
             expected.read("stale_rate", "rate").value,
             "{policy}"
         );
-        assert_eq!(at_once.availability("write").value, 1.0, "{policy}");
-        assert_eq!(at_once.availability("read").value, 1.0, "{policy}");
+        assert_eq!(no_warmup.availability("write").value, 1.0, "{policy}");
+        assert_eq!(no_warmup.availability("read").value, 1.0, "{policy}");
     }
 }
 
 /// A fault that ended with the trial would let the writes of its last seconds through.
 #[test]
-fn a_steady_state_does_not_heal_at_the_end() {
+fn untimed_fault_outlasts_trial() {
     for retries in ["", ", retries = { retries = 2, backoff = '1s' }"] {
         let text = scenario()
             .trials(2)

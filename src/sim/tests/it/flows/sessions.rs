@@ -3,7 +3,7 @@
 use edgelag_model::case::Stat;
 use edgelag_test_support::lab;
 
-use super::counts::{all_failed, begun};
+use super::counts::{started_count, total_failures};
 
 const TOKEN: &str = "namespace.kv.token.when_behind = 'primary'";
 const PIN: &str = "client.users.primary_after_write = '2s'";
@@ -17,7 +17,7 @@ enum Failures {
 }
 
 /// Runs flows that start in FRA, where the replica lags by 10 s, as does the one in SIN.
-fn failures(steps: &str, settings: &str) -> Failures {
+fn classify_failures(steps: &str, settings: &str) -> Failures {
     let text = format!(
         "duration = '30s'
         namespace.kv.keys = 10_000_000
@@ -32,19 +32,19 @@ fn failures(steps: &str, settings: &str) -> Failures {
     let case = &lab::load(&text).cases[0];
 
     match (
-        all_failed(&trial),
+        total_failures(&trial),
         case.rules_out_failures(&case.flows[0], Stat::Rate),
     ) {
         (0, true) => Failures::RuledOut,
         (0, false) => Failures::NoneSeen,
         (failed, true) => panic!("{failed} flows failed although that is ruled out: {text}"),
-        (failed, false) if failed < begun(&trial) => Failures::Sometimes,
+        (failed, false) if failed < started_count(&trial) => Failures::Sometimes,
         (_, false) => Failures::Always,
     }
 }
 
 #[test]
-fn tokens_and_pins_stay_within_a_session() {
+fn tokens_and_pins_are_session_scoped() {
     let cases = [
         ("", "", Failures::RuledOut),
         ("", ", at = 'FRA'", Failures::RuledOut),
@@ -67,7 +67,7 @@ fn tokens_and_pins_stay_within_a_session() {
             let steps = format!("{{ write = 'kv'{first} }}, {{ {kind} = 'kv'{second} }}");
             for protection in [TOKEN, PIN] {
                 assert_eq!(
-                    failures(&steps, protection),
+                    classify_failures(&steps, protection),
                     expected,
                     "{steps} {protection}"
                 );
@@ -77,19 +77,19 @@ fn tokens_and_pins_stay_within_a_session() {
 }
 
 #[test]
-fn a_session_can_start_at_a_later_step() {
+fn session_can_start_mid_flow() {
     let steps = "{ read = 'kv' }, { write = 'kv', at = 'SIN' }, { read = 'kv', at = 'SIN' }";
     for protection in [TOKEN, PIN] {
-        assert_eq!(failures(steps, protection), Failures::RuledOut);
+        assert_eq!(classify_failures(steps, protection), Failures::RuledOut);
         assert_eq!(
-            failures(&format!("{steps}, {{ read = 'kv' }}"), protection),
+            classify_failures(&format!("{steps}, {{ read = 'kv' }}"), protection),
             Failures::Always
         );
     }
 }
 
 #[test]
-fn a_pin_protects_only_the_reads_within_it() {
+fn pin_protects_reads_until_expiry() {
     for (after, access, expected) in [
         ("'1.9s'", "0s", Failures::RuledOut),
         ("'2s'", "0s", Failures::Always),
@@ -98,12 +98,16 @@ fn a_pin_protects_only_the_reads_within_it() {
     ] {
         let steps = format!("{{ write = 'kv' }}, {{ read = 'kv', after = {after} }}");
         let settings = format!("{PIN}\nclient.users.access = '{access}'");
-        assert_eq!(failures(&steps, &settings), expected, "{after} {access}");
+        assert_eq!(
+            classify_failures(&steps, &settings),
+            expected,
+            "{after} {access}"
+        );
     }
 }
 
 #[test]
-fn an_update_fails_the_flow_if_it_overwrites_an_earlier_step() {
+fn overwriting_earlier_step_fails_flow() {
     for (second, updates, expected) in [
         ("after = '1s'", "'read-then-write'", Failures::Always),
         (
@@ -126,16 +130,20 @@ fn an_update_fails_the_flow_if_it_overwrites_an_earlier_step() {
     ] {
         let steps = format!("{{ update = 'kv' }}, {{ update = 'kv', at = 'SIN', {second} }}");
         let settings = format!("namespace.kv.updates = {updates}");
-        assert_eq!(failures(&steps, &settings), expected, "{second} {updates}");
+        assert_eq!(
+            classify_failures(&steps, &settings),
+            expected,
+            "{second} {updates}"
+        );
     }
 }
 
 /// The put needs a round trip to IAD, so it often times out, but is stored anyway.
 #[test]
-fn a_retry_does_not_hide_an_overwrite() {
+fn retry_does_not_mask_overwrite() {
     let steps = "{ read = 'kv' }, { update = 'kv', at = 'IAD' }, { update = 'kv' }";
     let settings = "client.users.timeout = '300ms'
         client.users.retries = { retries = 9, backoff = '11s', jitter = false }
         network.jitter.exponential.mean = '100ms'";
-    assert_eq!(failures(steps, settings), Failures::Always);
+    assert_eq!(classify_failures(steps, settings), Failures::Always);
 }

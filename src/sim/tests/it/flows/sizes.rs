@@ -1,7 +1,7 @@
 //! Checks flows whose namespaces differ in size.
 
-use edgelag_test_support::lab::{self, Finding, agrees};
-use edgelag_test_support::sample_comparison::Comparison;
+use edgelag_test_support::lab::{self, CaseResult, agrees};
+use edgelag_test_support::sample_comparison::SamplingComparison;
 
 /// Only `flags` has a cache, and it comes first, so the lab reports that namespace.
 fn pages(flags: u32, steps: &str) -> String {
@@ -17,7 +17,7 @@ fn pages(flags: u32, steps: &str) -> String {
 
 /// A key that is read at rate λ has the hit ratio λT / (1 + λT).
 #[test]
-fn a_smaller_namespace_draws_its_own_keys() {
+fn smaller_namespace_draws_keys_independently() {
     for steps in [
         "{ read = 'users' }, { read = 'flags' }",
         "{ read = 'flags' }, { read = 'users' }",
@@ -28,17 +28,17 @@ fn a_smaller_namespace_draws_its_own_keys() {
 }
 
 #[test]
-fn unsampled_flows_still_warm_the_smaller_namespace() {
+fn unsampled_flows_warm_smaller_namespace() {
     let text = pages(20, "{ read = 'users' }, { read = 'flags' }");
-    let runs = Comparison::run(&text, 8_000);
-    runs.assert_alike("misses", 0.0, Finding::origin_fraction);
-    runs.assert_alike("reads", 0.0, |run| {
-        run.ratio(|tally| (lab::reads(tally) as f64, 1))
+    let runs = SamplingComparison::run(&text, 8_000);
+    runs.assert_agree("misses", 0.0, CaseResult::origin_fraction);
+    runs.assert_agree("reads", 0.0, |run| {
+        run.ratio(|counters| (lab::reads(counters) as f64, 1))
     });
 }
 
 #[test]
-fn a_sample_rejects_steps_that_background_reads_cannot_replace() {
+fn sampling_rejects_steps_background_reads_cannot_model() {
     for steps in [
         "{ read = 'users' }, { write = 'flags' }",
         "{ read = 'users' }, { read = 'flags' }, { read = 'flags' }",

@@ -5,13 +5,13 @@ use edgelag_test_support::fixtures::flows::client;
 use edgelag_test_support::lab;
 
 /// The share of the last client's flows that fail for a cause. `more` has further tables.
-fn share(cause: FlowFailure, keys: u32, more: &str) -> f64 {
+fn failure_rate(cause: FlowFailure, keys: u32, tables: &str) -> f64 {
     let store = format!("keys.count = {keys}, replicas = ['IAD'], replication.single = {{}}");
     let text = format!(
         "duration = '10min'
         namespace.a = {{ {store} }}
         namespace.b = {{ {store} }}
-        {more}"
+        {tables}"
     );
 
     let outcomes = lab::trial(&text).flows.last().unwrap().outcomes();
@@ -26,50 +26,50 @@ fn visitors(second: &str) -> String {
 
 /// Each change writes `b` first, and no read is stale, in whichever order the changes began.
 #[test]
-fn changes_that_overtake_one_another_leave_no_key_behind() {
+fn reordered_changes_cause_no_too_old_failures() {
     let steps = "{ read = 'a' }, { write = 'b', after.exponential.mean = '5s' }, { write = 'a' }";
     let tables = client("deploy", "poisson = '1/s'", steps) + &visitors("requires = 'at-least'");
 
-    assert!(share(FlowFailure::TooOld, 1, &tables) <= 0.0);
+    assert!(failure_rate(FlowFailure::TooOld, 1, &tables) <= 0.0);
 }
 
 /// `b` is gone for 45 of every 60 s, of which `keep` covers a part. The first change comes within
 /// a minute, which is a tenth of the trial.
 #[test]
 #[ignore = "slow"]
-fn a_deleted_key_is_gone_after_it_was_kept() {
+fn deleted_key_fails_reads_after_keep_expires() {
     let steps = "{ write = 'b' }, { write = 'a' }, { delete = 'b', after = '15s' }";
     for (keep, expected) in [(0, 0.75), (30, 0.25)] {
         let tables =
             client("deploy", "every = '60s'", steps) + &visitors(&format!("keep = '{keep}s'"));
-        let gone = share(FlowFailure::TooNew, 1, &tables) / expected;
-        assert!((0.85..1.1).contains(&gone), "{keep} {gone}");
+        let ratio = failure_rate(FlowFailure::TooNew, 1, &tables) / expected;
+        assert!((0.85..1.1).contains(&ratio), "{keep} {ratio}");
     }
 }
 
 #[test]
-fn an_expired_value_is_not_the_same_but_at_least_as_new() {
+fn expired_value_satisfies_at_least_but_not_same() {
     for (requires, expected) in [("same", 1.0), ("at-least", 0.0)] {
         let steps =
             format!("{{ write = 'a' }}, {{ read = 'a', after = '2s', requires = '{requires}' }}");
         let tables = client("users", "every = '5s'", &steps) + "expires.constant = '1s'";
-        assert!((share(FlowFailure::TooNew, 1, &tables) - expected).abs() < 1e-9);
+        assert!((failure_rate(FlowFailure::TooNew, 1, &tables) - expected).abs() < 1e-9);
     }
 }
 
 /// Without caches or delays, the keys that a change writes together always agree.
 #[test]
 #[ignore = "slow"]
-fn a_change_links_only_the_items_that_both_steps_write() {
+fn change_links_only_items_written_by_both_steps() {
     let steps = "{ write = 'a' }, { write = 'b', keys = 20 }";
     let tables = client("deploy", "poisson = '1/s'", steps) + &visitors("");
 
-    assert!(share(FlowFailure::TooNew, 1_000, &tables) <= 0.0);
+    assert!(failure_rate(FlowFailure::TooNew, 1_000, &tables) <= 0.0);
 }
 
 /// Every third poll of each key comes after its TTL, but only if each batch has every key.
 #[test]
-fn a_batch_has_distinct_keys() {
+fn batch_keys_are_distinct() {
     for (keys, skew) in [(2, 0.0), (20, 0.0), (20, 4.0)] {
         let run = lab::run(&format!(
             "duration = '90s'
@@ -96,7 +96,7 @@ fn a_batch_has_distinct_keys() {
 
 /// FRA has no write for a minute, so every last read misses it.
 #[test]
-fn a_read_in_between_does_not_relieve_a_flow_of_its_own_write() {
+fn intermediate_read_keeps_read_your_writes_requirement() {
     let lagging = "[namespace.db]
         keys.count = 1
         replicas = ['IAD', 'FRA']
@@ -108,6 +108,6 @@ fn a_read_in_between_does_not_relieve_a_flow_of_its_own_write() {
             "{{ write = 'db' }}, {{ read = 'db'{between} }}, {{ read = 'db', at = 'FRA' }}"
         );
         let tables = lagging.to_owned() + &client("users", "every = '5s'", &steps);
-        assert!(share(FlowFailure::ReadYourWrites, 1, &tables) >= 1.0);
+        assert!(failure_rate(FlowFailure::ReadYourWrites, 1, &tables) >= 1.0);
     }
 }

@@ -5,7 +5,7 @@ use indoc::{formatdoc, indoc};
 use edgelag_test_support::lab;
 
 /// The share of failed visits over short trials, in which the start decides.
-fn failed_share(start: &str, namespaces: &str, first: &str, second: &str, more: &str) -> f64 {
+fn visit_failure_rate(start: &str, namespaces: &str, first: &str, second: &str, more: &str) -> f64 {
     let text = formatdoc! {"
         duration = '3min'
         start = '{start}'
@@ -21,7 +21,7 @@ fn failed_share(start: &str, namespaces: &str, first: &str, second: &str, more: 
         {more}"};
 
     let outcomes = lab::trial(&text).flows[1].outcomes();
-    outcomes.all_failed() as f64 / outcomes.count() as f64
+    outcomes.total_failed() as f64 / outcomes.count() as f64
 }
 
 fn namespace(name: &str, keys: u32) -> String {
@@ -35,27 +35,41 @@ fn namespace(name: &str, keys: u32) -> String {
 /// instant, and no change can come between. With independent ages, 30% would fail.
 #[test]
 #[ignore = "slow"]
-fn keys_that_are_only_read_together_never_mix() {
-    let two = namespace("a", 50) + &namespace("b", 50);
-    let one = namespace("a", 100);
+fn keys_read_together_never_mix_versions() {
+    let two_namespaces = namespace("a", 50) + &namespace("b", 50);
+    let one_namespace = namespace("a", 100);
 
     for start in ["stationary", "cold"] {
-        assert!(failed_share(start, &two, "'a'", "'b'", "") <= 0.0);
-        assert!(failed_share(start, &one, "'a', key = 'x'", "'a', key = 'y'", "") <= 0.0);
+        assert!(visit_failure_rate(start, &two_namespaces, "'a'", "'b'", "") <= 0.0);
+        assert!(
+            visit_failure_rate(
+                start,
+                &one_namespace,
+                "'a', key = 'x'",
+                "'a', key = 'y'",
+                ""
+            ) <= 0.0
+        );
     }
 }
 
 /// Independent ages mix 1 − 2(m − 1 + e^−m)/m² = 30% of the pages, at m = 1.2 changes in a TTL.
 /// 50 keys with three TTLs each give a standard error of about 0.03.
 #[test]
-fn keys_that_are_also_read_alone_have_independent_ages() {
-    let two = namespace("a", 50) + &namespace("b", 50);
-    let alone = indoc! {"
+fn separately_read_keys_have_independent_ages() {
+    let two_namespaces = namespace("a", 50) + &namespace("b", 50);
+    let single_key_readers = indoc! {"
         [client.alone]
         at = 'IAD'
         namespace = 'a'
         reads = '100/s'"};
 
-    let share = failed_share("stationary", &two, "'a'", "'b'", alone);
-    assert!((share - 0.304).abs() < 0.1, "{share}");
+    let failure_rate = visit_failure_rate(
+        "stationary",
+        &two_namespaces,
+        "'a'",
+        "'b'",
+        single_key_readers,
+    );
+    assert!((failure_rate - 0.304).abs() < 0.1, "{failure_rate}");
 }

@@ -1,22 +1,22 @@
 //! All replicas converge when clients stop and faults end.
 
 use edgelag_sim::inspect::final_versions;
-use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
+use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadSource, Reads};
 use edgelag_test_support::generator::{Feature, Scenarios};
 
-use super::failing;
+use super::fault_scenarios;
 
 /// These policies deliver each write to every replica, and deliver it again to replicas that were
 /// down. So at the end of a trial all replicas store the same version, and no newer version has
 /// committed.
 #[test]
 #[ignore = "slow"]
-fn all_replicas_converge_to_the_newest_version() {
-    assert_convergence(failing().policies(&[
+fn replicas_converge_to_newest_version() {
+    assert_convergence(fault_scenarios().policies(&[
         policy::multi_primary,
         policy::gossip,
         policy::quorum_with_anti_entropy,
-        |context| policy::primary_backup_with(context, ALL_MODES, ReadFrom::Nearest),
+        |context| policy::primary_backup_with(context, ALL_MODES, ReadSource::Nearest),
         |context| policy::consensus_with(context, &[Reads::Lease, Reads::Local]),
     ]));
 }
@@ -25,7 +25,7 @@ fn all_replicas_converge_to_the_newest_version() {
 /// way at that time.
 #[test]
 fn stores_converge_after_faults() {
-    let stores = failing().policies(&[policy::stores]);
+    let stores = fault_scenarios().policies(&[policy::stores]);
     assert_convergence(stores.always(Feature::StoreRepairs));
 }
 
@@ -35,17 +35,17 @@ fn assert_convergence(scenarios: Scenarios) {
         .replicas(2..=6)
         .mixes(&["read = 0.2, write = 0.8"]);
 
-    let mut written = 0;
+    let mut written_keys = 0;
     scenarios.check(200, |sample| {
         for versions in final_versions(sample.case(), 0).expect("it exceeds no limit") {
-            let held = &versions.held;
+            let held = &versions.per_replica;
             assert!(
                 held.iter().all(|&other| other == held[0]),
                 "{held:?} differ"
             );
             assert!(!versions.is_outdated, "{held:?} are outdated");
-            written += usize::from(held[0].number() > 0);
+            written_keys += usize::from(held[0].number() > 0);
         }
     });
-    assert!(written > 500, "{written}");
+    assert!(written_keys > 500, "{written_keys}");
 }

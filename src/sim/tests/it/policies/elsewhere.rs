@@ -8,7 +8,7 @@ use super::assert_each_operation_ends;
 /// operation completes or fails exactly once, wherever it goes and whatever messages are lost.
 #[test]
 #[ignore = "slow"]
-fn each_redirected_operation_ends_exactly_once() {
+fn redirected_operations_end_exactly_once() {
     let scenarios = Scenarios::any_policy()
         .sometimes(Feature::Caches, 33)
         .sometimes(Feature::Timeouts, 33)

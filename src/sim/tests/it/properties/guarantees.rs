@@ -2,50 +2,51 @@
 //! pass by these claims alone.
 
 use edgelag_base::Duration;
-use edgelag_experiment::{self as experiment, CaseTrials, Row, Scope};
-use edgelag_model::case::{Case, MetricName, Stat, Tail};
+use edgelag_experiment::{self as experiment, CaseTrials, Scope, SummaryRow};
+use edgelag_model::case::{Case, MetricName, Stat, TailAssumption};
 use edgelag_model::workload::OpKind;
-use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab;
 
 /// How often the claims were put to the test.
 #[derive(Default, Debug)]
-struct Tested {
+struct Coverage {
     /// Finite bounds of namespaces that had stale reads.
     bounds: u32,
     /// Rows that must be zero.
     zeros: u32,
 }
 
-fn assert_claims_hold(sample: &Sample, tested: &mut Tested) {
+fn assert_guarantees_hold(sample: &GeneratedScenario, coverage: &mut Coverage) {
     let cases = &sample.scenario().cases;
-    let Ok(outcomes) = experiment::run(cases, 1, edgelag_sim::Execution::Direct, &|_| true) else {
+    let Ok(trials) = experiment::run(cases, 1, edgelag_sim::Execution::Partitioned, &|_| true)
+    else {
         return;
     };
 
-    let summary = experiment::summarize(&outcomes);
+    let summary = experiment::summarize(&trials);
     for row in summary.rows().filter(|row| row.is_overall()) {
         if row.metric() == MetricName::StaleRate && is_ruled_out(sample.case(), row) {
             // If an update takes no time, it can commit at the instant of a read that it follows.
             // The oracle has only times, and takes the commit for the earlier one.
-            assert_eq!(longest_overdue(&outcomes[0], row), 0, "{:?}", row.key);
-            tested.zeros += 1;
+            assert_eq!(max_stale_by(&trials[0], row), 0, "{:?}", row.key);
+            coverage.zeros += 1;
         } else if is_ruled_out(sample.case(), row) {
             assert_eq!(row.estimate.value, 0.0, "{:?}", row.key);
-            tested.zeros += 1;
-        } else if let Some(bound) = bound(&outcomes[0], row) {
+            coverage.zeros += 1;
+        } else if let Some(bound) = finite_staleness_bound(&trials[0], row) {
             let seconds = row.estimate.value;
             assert!(
                 seconds <= bound.as_secs_f64(),
                 "{seconds} s > {bound}: {:?}",
                 row.key
             );
-            tested.bounds += u32::from(seconds > 0.0);
+            coverage.bounds += u32::from(seconds > 0.0);
         }
     }
 }
 
-fn is_ruled_out(case: &Case, row: &Row) -> bool {
+fn is_ruled_out(case: &Case, row: &SummaryRow) -> bool {
     if row.metric() == MetricName::FlowFailures {
         let mut flows = case.flows.iter();
         let flow = flows.find(|flow| *row.scope() == Scope::for_flow(&flow.name));
@@ -53,31 +54,36 @@ fn is_ruled_out(case: &Case, row: &Row) -> bool {
     }
 
     let mut namespaces = case.namespace_indices();
-    let namespace = namespaces.find(|&it| row.namespace() == Some(&case.namespaces[it].name));
-    namespace.is_some_and(|index| case.rules_out(index, row.measure()))
+    let namespace = namespaces.find(|&index| row.namespace() == Some(&case.namespaces[index].name));
+    namespace.is_some_and(|index| case.rules_out(index, row.metric_key()))
 }
 
 /// The most nanoseconds between a commit and the start of a read that has missed it.
-fn longest_overdue(outcome: &CaseTrials, row: &Row) -> u64 {
-    let mut names = outcome.case.namespaces.iter().map(|it| it.name.as_str());
+fn max_stale_by(trials: &CaseTrials, row: &SummaryRow) -> u64 {
+    let mut names = trials
+        .case
+        .namespaces
+        .iter()
+        .map(|namespace| namespace.name.as_str());
     let position = names
         .position(|name| row.namespace() == Some(name))
         .unwrap();
 
-    let tally = &outcome.trials[0].namespaces[position].all;
-    let of_kinds = [OpKind::Read, OpKind::Update].map(|kind| tally.op(kind).checked.max_overdue);
-    of_kinds.into_iter().max().unwrap()
+    let counters = &trials.trials[0].namespaces[position].all;
+    let maxima = [OpKind::Read, OpKind::Update].map(|kind| counters.op(kind).checked.max_overdue);
+    maxima.into_iter().max().unwrap()
 }
 
 /// The finite bound of a row of the longest staleness.
-fn bound(outcome: &CaseTrials, row: &Row) -> Option<Duration> {
-    let case = outcome.case;
+fn finite_staleness_bound(trials: &CaseTrials, row: &SummaryRow) -> Option<Duration> {
+    let case = trials.case;
     let mut namespaces = case.namespace_indices();
-    let index = namespaces.find(|&it| row.namespace() == Some(&case.namespaces[it].name))?;
+    let index = namespaces.find(|&index| row.namespace() == Some(&case.namespaces[index].name))?;
 
-    let tail = Tail::for_month(case, index, outcome.longest_queue_wait());
-    let is_longest = row.metric() == MetricName::Staleness && row.stat() == Stat::Max;
-    Some(case.staleness_bound(index, tail)).filter(|&bound| is_longest && bound < Duration::MAX)
+    let tail = TailAssumption::for_month(case, index, trials.longest_queue_wait());
+    let is_max_staleness = row.metric() == MetricName::Staleness && row.stat() == Stat::Max;
+    Some(case.staleness_bound(index, tail))
+        .filter(|&bound| is_max_staleness && bound < Duration::MAX)
 }
 
 fn with_caches_and_faults() -> Scenarios {
@@ -95,27 +101,30 @@ fn with_caches_and_faults() -> Scenarios {
 }
 
 #[test]
-fn no_trial_exceeds_a_bound_or_shows_what_is_ruled_out() {
-    let mut tested = Tested::default();
-    with_caches_and_faults().check(25, |sample| assert_claims_hold(sample, &mut tested));
-    assert!(tested.bounds >= 3 && tested.zeros >= 10, "{tested:?}");
+fn guarantees_hold_with_caches_and_faults() {
+    let mut coverage = Coverage::default();
+    with_caches_and_faults().check(25, |sample| assert_guarantees_hold(sample, &mut coverage));
+    assert!(coverage.bounds >= 3 && coverage.zeros >= 10, "{coverage:?}");
 }
 
 #[test]
 #[ignore = "slow"]
-fn no_trial_exceeds_a_bound_or_shows_what_is_ruled_out_with_any_settings() {
+fn guarantees_hold_with_any_settings() {
     for scenarios in [with_caches_and_faults(), Scenarios::all_settings()] {
-        let mut tested = Tested::default();
-        scenarios.check(250, |sample| assert_claims_hold(sample, &mut tested));
-        assert!(tested.bounds >= 25 && tested.zeros >= 100, "{tested:?}");
+        let mut coverage = Coverage::default();
+        scenarios.check(250, |sample| assert_guarantees_hold(sample, &mut coverage));
+        assert!(
+            coverage.bounds >= 25 && coverage.zeros >= 100,
+            "{coverage:?}"
+        );
     }
 }
 
 /// Retries follow after 0.2, 0.6, … 25.4 and 51 s, so a link that fails for 30 s stays silent for
 /// 51.
 #[test]
-fn the_bound_includes_the_silence_after_a_link_failure() {
-    let found = lab::run(
+fn bound_includes_backoff_after_link_failure() {
+    let result = lab::run(
         "trials = 2
          namespace.kv = { keys = 2000, replicas = ['FRA', 'IAD'], timeout = '1s', \
                           replication.multi-primary.fan_out = 'log' }
@@ -123,15 +132,15 @@ fn the_bound_includes_the_silence_after_a_link_failure() {
          fault.cut = { what.partition.at = 'IAD', start = '10s', for = '30s' }",
     );
 
-    let (longest, bound) = found.read("staleness", "max").interval.unwrap();
+    let (longest, bound) = result.read("staleness", "max").interval.unwrap();
     assert!(longest > 45.0 && bound < 60.0, "{longest} to {bound}");
 }
 
 /// Jitter lets an acknowledgment arrive after the purge of a newer write. Its value then stays
 /// cached until the next write, which takes seconds although purges take milliseconds.
 #[test]
-fn a_lease_does_not_bound_a_write_through() {
-    let found = lab::run(
+fn lease_does_not_bound_write_through_staleness() {
+    let result = lab::run(
         "trials = 2
          duration = '10min'
          network.jitter = { p50 = '1ms', p99 = '20ms' }
@@ -142,16 +151,16 @@ fn a_lease_does_not_bound_a_write_through() {
          cache.edge = { ttl = '10min', write_through = 1, purge.lease = true }",
     );
 
-    let (_, bound) = found.read("staleness", "max").interval.unwrap();
+    let (_, bound) = result.read("staleness", "max").interval.unwrap();
     assert!((600.0..700.0).contains(&bound), "{bound}");
 }
 
 /// The longest of n exponential lags is about ln(n) times their mean. With four backups, a month
 /// has 1e7 lags at one write per second, and 5e10 at 5,000.
 #[test]
-fn the_bound_covers_a_month_of_writes() {
+fn bound_covers_monthly_maximum() {
     for (writes, monthly_maximum) in [(1, 16.2), (5_000, 24.7)] {
-        let found = lab::run(&format!(
+        let result = lab::run(&format!(
             "trials = 2
              duration = '5s'
              network.rtt.constant = '0s'
@@ -162,7 +171,7 @@ fn the_bound_covers_a_month_of_writes() {
              replication.primary-backup.lag.exponential.mean = '1s'"
         ));
 
-        let (_, bound) = found.read("staleness", "max").interval.unwrap();
+        let (_, bound) = result.read("staleness", "max").interval.unwrap();
         assert!(
             (monthly_maximum..1.2 * monthly_maximum).contains(&bound),
             "{bound} at {writes}/s"
@@ -172,15 +181,15 @@ fn the_bound_covers_a_month_of_writes() {
 
 /// The upper tier polls every second, but the edge keeps its copy for 8 s, which its cap allows.
 #[test]
-fn polls_behind_a_capped_tier_do_not_shorten_the_bound() {
-    let found = lab::run(
+fn upstream_polling_does_not_shorten_capped_tier_bound() {
+    let result = lab::run(
         "trials = 2
          namespace.kv = { keys = 1, replicas = ['IAD'], cache.edge = { ttl = '8s', ttl_capped = true }, \
                           cache.upper = { ttl = '60s', refresh_every = '1s', at = ['FRA'] } }
          client.users = { at = 'LHR', reads = '50/s', writes = '1/s' }",
     );
 
-    let (longest, bound) = found.read("staleness", "max").interval.unwrap();
+    let (longest, bound) = result.read("staleness", "max").interval.unwrap();
     assert!(
         longest > 8.0 && (9.0..11.0).contains(&bound),
         "{longest} to {bound}"
@@ -189,18 +198,18 @@ fn polls_behind_a_capped_tier_do_not_shorten_the_bound() {
 
 /// A write reaches one of two replicas, and the other at their next contact.
 #[test]
-fn writes_that_wait_for_anti_entropy_are_stale_from_the_start_and_without_a_bound() {
+fn anti_entropy_staleness_is_stationary_and_unbounded() {
     let stale_rate = |duration: &str| {
-        let found = lab::run(&format!(
+        let result = lab::run(&format!(
             "trials = 20
              duration = '{duration}'
              namespace.kv = {{ keys = 100, replicas = ['FRA', 'IAD'], replication.quorum = \
                                {{ r = 1, w = 1, writes_to = 'random', anti_entropy.every = '60s' }} }}
              client.users = {{ at = ['FRA', 'IAD'], reads = '20/s', writes = '1/s' }}"
         ));
-        let (_, bound) = found.read("staleness", "max").interval.unwrap();
+        let (_, bound) = result.read("staleness", "max").interval.unwrap();
         assert_eq!(bound, f64::INFINITY);
-        found.read("stale_rate", "rate")
+        result.read("stale_rate", "rate")
     };
 
     let (short, long) = (stale_rate("5s"), stale_rate("10min"));

@@ -5,10 +5,10 @@ use indoc::indoc;
 
 use edgelag_base::{KeyId, NamespaceIx};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, Observations};
+use edgelag_sim::counters::{LocationCounters, TrialResult};
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::{Execution, run_trial};
-use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab::load;
 
 /// Scenarios with all features that can couple reads and writes.
@@ -32,7 +32,7 @@ pub(super) fn coupled() -> Scenarios {
 }
 
 /// The scenario with these settings of observers.
-fn observed(sample: &Sample, visibility: &str) -> Sample {
+fn with_visibility(sample: &GeneratedScenario, visibility: &str) -> GeneratedScenario {
     let from = "from = ['SYD', 'FRA', 'SIN', 'IAD']";
     sample.without("namespace.kv.visibility").with(&format!(
         "namespace.kv.visibility = {{ {visibility}, {from} }}"
@@ -41,28 +41,28 @@ fn observed(sample: &Sample, visibility: &str) -> Sample {
 
 /// Copies the counts of observers from `other`, along with the segments, which only split the
 /// totals.
-fn without_observers(mut seen: Observations, other: &Observations) -> String {
-    seen.events = other.events;
-    for (here, there) in seen.namespaces.iter_mut().zip(&other.namespaces) {
-        here.segments.clone_from(&there.segments);
-        let here = &mut here.total;
-        here.thresholds.clone_from(&there.thresholds);
-        here.spread.clone_from(&there.spread);
-        here.followed_weights = there.followed_weights;
-        here.probe_weights = there.probe_weights;
+fn format_masked(mut trial: TrialResult, baseline: &TrialResult) -> String {
+    trial.events = baseline.events;
+    for (target, source) in trial.namespaces.iter_mut().zip(&baseline.namespaces) {
+        target.segments.clone_from(&source.segments);
+        let target = &mut target.total;
+        target.thresholds.clone_from(&source.thresholds);
+        target.spread.clone_from(&source.spread);
+        target.followed_weights = source.followed_weights;
+        target.probe_weights = source.probe_weights;
 
-        copy_observed(&mut here.all, &there.all);
-        for pair in here.locations.iter_mut().zip(&there.locations) {
-            if let (Some(here), Some(there)) = pair {
-                copy_observed(here, there);
+        copy_observer_counters(&mut target.all, &source.all);
+        for pair in target.locations.iter_mut().zip(&source.locations) {
+            if let (Some(target), Some(source)) = pair {
+                copy_observer_counters(target, source);
             }
         }
     }
 
-    format!("{seen:?}")
+    format!("{trial:?}")
 }
 
-fn copy_observed(to: &mut LocationTally, from: &LocationTally) {
+fn copy_observer_counters(to: &mut LocationCounters, from: &LocationCounters) {
     to.probes.clone_from(&from.probes);
     to.stale_times.clone_from(&from.stale_times);
 }
@@ -70,10 +70,10 @@ fn copy_observed(to: &mut LocationTally, from: &LocationTally) {
 /// Compares a trial without observers with one in which every write is probed and sampled, every
 /// operation is recorded and a key is traced. Returns `None` if the scenario is invalid or has too
 /// many waiting requests.
-fn is_undisturbed(sample: &Sample) -> Option<bool> {
+fn is_undisturbed(sample: &GeneratedScenario) -> Option<bool> {
     let delays = "delays = ['0s', '4ns', '60ns', '1ms', '70ms', '500ms', '2s']";
-    let unobserved = observed(sample, "delays = [], writes = 0.0");
-    let mut probed = observed(sample, &format!("{delays}, writes = 1.0"));
+    let unobserved = with_visibility(sample, "delays = [], writes = 0.0");
+    let mut probed = with_visibility(sample, &format!("{delays}, writes = 1.0"));
     if !unobserved.is_valid() || !probed.is_valid() {
         return None;
     }
@@ -82,9 +82,9 @@ fn is_undisturbed(sample: &Sample) -> Option<bool> {
         probed = isolated;
     }
 
-    let alone = run_trial(unobserved.case(), 0, Execution::General, 1, &|_| true).ok()?;
+    let baseline = run_trial(unobserved.case(), 0, Execution::Sequential, 1, &|_| true).ok()?;
     let traced = trace_trial(probed.case(), 0, NamespaceIx(0), KeyId(0)).ok()?;
-    Some(without_observers(traced.observations, &alone) == format!("{alone:?}"))
+    Some(format_masked(traced.result, &baseline) == format!("{baseline:?}"))
 }
 
 /// Returns the number of compared scenarios.
@@ -110,36 +110,36 @@ fn observers_change_nothing() {
 
 /// Probes use the same code as clients, so the quick tests need some of these scenarios, too.
 #[test]
-fn observers_change_nothing_in_a_few_scenarios() {
+fn observers_change_nothing_smoke() {
     assert!(assert_undisturbed(&coupled().replace("duration", "4s"), 30) >= 20);
 }
 
 /// Covers scenarios in which many events coincide.
 #[test]
 #[ignore = "slow"]
-fn observers_change_nothing_if_events_coincide() {
+fn observers_change_nothing_with_simultaneous_events() {
     let compared = assert_undisturbed(&Scenarios::simultaneous_events(), 100);
     assert!(compared >= 100, "{compared} are too few");
 }
 
 /// All trials of a scenario, simulated message by message.
-fn trials(text: &str) -> Vec<Observations> {
+fn run_sequential(text: &str) -> Vec<TrialResult> {
     let case = &load(text).cases[0];
     (0..case.rounds.first())
         .map(|trial| {
-            run_trial(case, trial, Execution::General, 1, &|_| true).expect("nothing waits")
+            run_trial(case, trial, Execution::Sequential, 1, &|_| true).expect("nothing waits")
         })
         .collect()
 }
 
-fn answered_probes(trial: &Observations) -> u64 {
+fn probe_response_count(trial: &TrialResult) -> u64 {
     let probes = &trial.namespaces[0].all.probes;
     probes.iter().flatten().map(|probes| probes.of).sum()
 }
 
 /// One key, read every 10 s and written every 50 s. Writes take 20 s on average to reach each
 /// replica.
-const REPAIRED: &str = r#"
+const REPAIR_SCENARIO: &str = r#"
 trials = 60
 duration = "2000s"
 [locations.own]
@@ -177,8 +177,8 @@ const READ_REPAIR: &str =
 fn probes_do_not_trigger_read_repair() {
     let mut reads = 0;
     let mut stale = 0;
-    for trial in trials(&REPAIRED.replace("POLICY", READ_REPAIR)) {
-        assert!(answered_probes(&trial) > 0);
+    for trial in run_sequential(&REPAIR_SCENARIO.replace("POLICY", READ_REPAIR)) {
+        assert!(probe_response_count(&trial) > 0);
         let checked = trial.namespaces[0].all.op(OpKind::Read).checked;
         reads += checked.reads;
         stale += checked.stale;
@@ -189,12 +189,12 @@ fn probes_do_not_trigger_read_repair() {
 }
 
 fn fingerprints_with_repair(policy: &str) -> Vec<u64> {
-    let trials = trials(&REPAIRED.replace("POLICY", policy));
+    let trials = run_sequential(&REPAIR_SCENARIO.replace("POLICY", policy));
     trials.iter().map(|trial| trial.fingerprint).collect()
 }
 
 #[test]
-fn probes_change_no_answer_under_any_kind_of_repair() {
+fn probes_change_no_response_under_any_repair_mode() {
     for policy in [
         READ_REPAIR,
         "quorum = { r = 2, w = 1, coordinator = 'local', read_repair = 'blocking' }",
@@ -232,23 +232,23 @@ fn probes_do_not_use_quotas() {
         mix = { write = 1 }
     "#};
 
-    let mut answered = 0;
+    let mut succeeded = 0;
     let mut failed = 0;
-    for trial in trials(text) {
+    for trial in run_sequential(text) {
         let writes = trial.namespaces[0].all.op(OpKind::Write);
-        answered += writes.latency.count();
+        succeeded += writes.latency.count();
         failed += writes.failed.iter().sum::<u64>();
     }
 
-    let share = answered as f64 / (answered + failed) as f64;
-    assert!((share - 0.992).abs() < 0.003, "{share}");
+    let success_rate = succeeded as f64 / (succeeded + failed) as f64;
+    assert!((success_rate - 0.992).abs() < 0.003, "{success_rate}");
 }
 
 /// By hand: a write every 10 s, and a probe 10 s after each commit. The store is down from 10 s to
 /// 30 s. The first probe finds the store down and needs its own fetch. It gets a response only if
 /// the cache may serve stale entries after errors.
 #[test]
-fn probes_get_stale_entries_after_errors_as_readers_do() {
+fn probes_honor_stale_if_error() {
     let text = indoc! {r#"
         trials = 1
         warmup = "0s"
@@ -277,14 +277,15 @@ fn probes_get_stale_entries_after_errors_as_readers_do() {
         for = "20s"
     "#};
 
-    let answered = |fallback: &str| answered_probes(&trials(&text.replace("OLD", fallback))[0]);
-    assert_eq!(answered(r#", stale_if_error = "1h""#), answered("") + 1);
+    let responses =
+        |fallback: &str| probe_response_count(&run_sequential(&text.replace("OLD", fallback))[0]);
+    assert_eq!(responses(r#", stale_if_error = "1h""#), responses("") + 1);
 }
 
 /// A cache that stores nothing gives each request a fetch of its own, which starts after the
 /// request does. So a single copy is never stale behind it, at any tier.
 #[test]
-fn probes_share_no_response_that_reads_cannot_share() {
+fn probes_coalesce_only_when_reads_can() {
     let scenario = indoc! {r#"
         seed = 1
         trials = 1
@@ -314,8 +315,8 @@ fn probes_share_no_response_that_reads_cannot_share() {
         "edge = { ttl = '50ms', ttl_from = 'origin' }",
         "edge = { ttl = '0s', coalesce = false }, upper = { ttl = '0s', at = ['SYD'] }",
     ] {
-        let trial = &trials(&scenario.replace("TIERS", tiers))[0];
-        assert!(answered_probes(trial) > 500);
+        let trial = &run_sequential(&scenario.replace("TIERS", tiers))[0];
+        assert!(probe_response_count(trial) > 500);
         for probes in trial.namespaces[0].all.probes.iter().flatten() {
             assert_eq!(probes.hits, probes.of, "{tiers}");
         }

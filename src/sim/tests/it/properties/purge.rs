@@ -1,19 +1,21 @@
 //! Invariants of caches that are purged by writes.
 
-use edgelag_test_support::generator::part::{Part, all, fields, maybe, millis, one_of, set};
-use edgelag_test_support::generator::{READS_AND_WRITES, Sample};
+use edgelag_test_support::generator::part::{
+    SettingsStrategy, all, fields, maybe, millis, one_of, set,
+};
+use edgelag_test_support::generator::{GeneratedScenario, READS_AND_WRITES};
 
 use super::{
-    MAX_JITTER, RTT, assert_no_staler, cached, one_store, one_store_with_bounded_delays,
-    stale_reads_of,
+    MAX_JITTER, RTT, assert_no_staler, cache_scenarios, one_store, one_store_with_bounded_delays,
+    stale_read_count,
 };
 
-fn by_key_or_tag() -> Part {
+fn by_key_or_tag() -> SettingsStrategy {
     one_of([set("by", "key"), set("by.tags", 2)])
 }
 
 /// The scenario with these settings of purges in each of its tiers.
-fn with_purges(sample: &Sample, settings: &str) -> Sample {
+fn with_purges(sample: &GeneratedScenario, settings: &str) -> GeneratedScenario {
     let purged = sample.with(&format!("namespace.kv.cache.edge.purge = {{ {settings} }}"));
     if !sample.has("namespace.kv.cache.upper") {
         return purged;
@@ -30,7 +32,7 @@ fn with_purges(sample: &Sample, settings: &str) -> Sample {
 /// the edge.
 #[test]
 #[ignore = "slow"]
-fn reads_with_leases_are_overdue_by_at_most_a_purge() {
+fn leases_bound_staleness_by_purge_latency() {
     let edge = all([
         fields("ttl = '1h', purge.lease = true, purge.delay.uniform.min = '0ms'"),
         set("purge.delay.uniform.max", millis(0..=500)),
@@ -40,22 +42,22 @@ fn reads_with_leases_are_overdue_by_at_most_a_purge() {
     let scenarios = one_store_with_bounded_delays().replace("namespace.kv.cache.edge", edge);
 
     let mut stale_reads = 0;
-    let mut beyond_without_lease = 0;
+    let mut violations_without_lease = 0;
     scenarios.check(100, |sample| {
         let jitter = sample.millis(MAX_JITTER);
         let delay = sample.millis("namespace.kv.cache.edge.purge.delay.uniform.max");
-        let most = (sample.millis(RTT) / 2 + 1 + jitter + delay.max(jitter)) * 1_000_000;
+        let bound = (sample.millis(RTT) / 2 + 1 + jitter + delay.max(jitter)) * 1_000_000;
 
         for trial in sample.trials() {
-            let overdue = &trial.namespaces[0].overdue;
-            stale_reads += overdue.count();
-            let longest = overdue.max().unwrap_or(0);
-            assert!(longest <= most, "{longest} ns are more than {most} ns");
+            let stale_by = &trial.namespaces[0].overdue;
+            stale_reads += stale_by.count();
+            let longest = stale_by.max().unwrap_or(0);
+            assert!(longest <= bound, "{longest} ns are more than {bound} ns");
         }
 
         for trial in with_purges(sample, "lease = false").trials() {
-            if trial.namespaces[0].overdue.max().unwrap_or(0) > most {
-                beyond_without_lease += 1;
+            if trial.namespaces[0].overdue.max().unwrap_or(0) > bound {
+                violations_without_lease += 1;
             }
         }
     });
@@ -65,8 +67,8 @@ fn reads_with_leases_are_overdue_by_at_most_a_purge() {
         "the bound was not tried: {stale_reads} stale reads"
     );
     assert!(
-        beyond_without_lease > 10,
-        "the bound holds without a lease but for {beyond_without_lease} trials"
+        violations_without_lease > 10,
+        "the bound holds without a lease but for {violations_without_lease} trials"
     );
 }
 
@@ -75,7 +77,7 @@ fn reads_with_leases_are_overdue_by_at_most_a_purge() {
 #[ignore = "slow"]
 fn lost_purges_change_nothing() {
     let mut rows_with_purges = 0;
-    cached().check(40, |unpurged| {
+    cache_scenarios().check(40, |unpurged| {
         let by = unpurged.pick(&["by = 'key'", "by.tags = 2"]);
         let all_lost = with_purges(unpurged, &format!("{by}, loss = '100%'"));
         for (unpurged, all_lost) in unpurged.trials().iter().zip(&all_lost.trials()) {
@@ -105,7 +107,7 @@ fn lost_purges_change_nothing() {
 /// better time.)
 #[test]
 #[ignore = "slow"]
-fn without_expiry_purges_make_no_read_staler() {
+fn purges_never_increase_staleness_without_expiry() {
     let purge = all([
         by_key_or_tag(),
         maybe(50, set("loss", 0.3)),
@@ -115,8 +117,8 @@ fn without_expiry_purges_make_no_read_staler() {
     let upper = all([tier.clone(), set("at", vec!["FRA", "SIN"])]);
     let caches = all([set("edge", tier), maybe(50, set("upper", upper))]);
 
-    let mut before = 0;
-    let mut after = 0;
+    let mut stale_without_purges = 0;
+    let mut stale_with_purges = 0;
     one_store()
         .replace("namespace.kv.cache", caches)
         .check(60, |purged| {
@@ -127,14 +129,14 @@ fn without_expiry_purges_make_no_read_staler() {
                 .without("namespace.kv.cache.upper.purge");
             for (unpurged, purged) in unpurged.trials().iter().zip(&purged.trials()) {
                 assert_no_staler(purged, unpurged);
-                before += stale_reads_of(unpurged);
-                after += stale_reads_of(purged);
+                stale_without_purges += stale_read_count(unpurged);
+                stale_with_purges += stale_read_count(purged);
             }
         });
 
     assert!(
-        before > 1_000 && after * 4 < before * 3,
-        "{before} stale reads without purges, {after} with them"
+        stale_without_purges > 1_000 && stale_with_purges * 4 < stale_without_purges * 3,
+        "{stale_without_purges} stale reads without purges, {stale_with_purges} with them"
     );
 }
 
@@ -143,10 +145,12 @@ fn without_expiry_purges_make_no_read_staler() {
 #[test]
 #[ignore = "slow"]
 fn one_tag_per_key_equals_purges_by_key() {
-    cached().mixes(&[READS_AND_WRITES]).check(30, |sample| {
-        // No namespace has more than 30 keys.
-        let by_tag = with_purges(sample, "by.tags = 30, loss = 0.1");
-        let by_key = with_purges(sample, "by = 'key', loss = 0.1");
-        assert_eq!(by_key.rows(), by_tag.rows());
-    });
+    cache_scenarios()
+        .mixes(&[READS_AND_WRITES])
+        .check(30, |sample| {
+            // No namespace has more than 30 keys.
+            let by_tag = with_purges(sample, "by.tags = 30, loss = 0.1");
+            let by_key = with_purges(sample, "by = 'key', loss = 0.1");
+            assert_eq!(by_key.rows(), by_tag.rows());
+        });
 }

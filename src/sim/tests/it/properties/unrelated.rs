@@ -1,15 +1,15 @@
 //! A namespace with its own location and clients changes no metric of another namespace: random
 //! draws follow from names, not from positions.
 
-use edgelag_experiment::{self as experiment, Row};
+use edgelag_experiment::{self as experiment, SummaryRow};
 use edgelag_sim::Execution;
-use edgelag_test_support::generator::{Sample, fault};
+use edgelag_test_support::generator::{GeneratedScenario, fault};
 use edgelag_test_support::lab::all_rows;
 
 use super::observers::coupled;
 
 /// Its name and its location come before all others.
-fn with_unrelated(sample: &Sample) -> Sample {
+fn with_unrelated(sample: &GeneratedScenario) -> GeneratedScenario {
     let namespace = "namespace.aaa = { keys.count = 3, replicas = ['aaa'], \
                      replication.quorum = { r = 1, w = 1 }, cache.edge.ttl = '1s' }, \
                      client.aaa = { at = 'aaa', namespace = 'aaa', \
@@ -20,12 +20,12 @@ fn with_unrelated(sample: &Sample) -> Sample {
 }
 
 /// All rows of the namespace `kv`, unless the scenario is invalid or has too many waiting requests.
-fn rows_of_kv(sample: &Sample) -> Option<Vec<Row>> {
+fn kv_rows(sample: &GeneratedScenario) -> Option<Vec<SummaryRow>> {
     if !sample.is_valid() {
         return None;
     }
     let cases = &sample.scenario().cases;
-    let trials = experiment::run(cases, 1, Execution::Direct, &|_| true).ok()?;
+    let trials = experiment::run(cases, 1, Execution::Partitioned, &|_| true).ok()?;
 
     let mut rows = all_rows(&trials);
     rows.retain(|row| row.namespace() == Some("kv"));
@@ -34,28 +34,28 @@ fn rows_of_kv(sample: &Sample) -> Option<Vec<Row>> {
 
 #[test]
 #[ignore = "slow"]
-fn an_unrelated_namespace_changes_nothing() {
+fn unrelated_namespace_changes_nothing() {
     let mut compared = 0;
     coupled().check(400, |sample| {
-        let Some(alone) = rows_of_kv(sample) else {
+        let Some(expected) = kv_rows(sample) else {
             return;
         };
-        let Some(beside) = rows_of_kv(&with_unrelated(sample)) else {
+        let Some(actual) = kv_rows(&with_unrelated(sample)) else {
             return;
         };
 
-        for (alone, beside) in alone.iter().zip(&beside) {
-            assert_eq!(format!("{alone:?}"), format!("{beside:?}"));
+        for (expected, actual) in expected.iter().zip(&actual) {
+            assert_eq!(format!("{expected:?}"), format!("{actual:?}"));
         }
-        assert_eq!(alone.len(), beside.len());
+        assert_eq!(expected.len(), actual.len());
         compared += 1;
     });
     assert!(compared > 300, "only {compared} scenarios were compared");
 }
 
 /// The values of `staleness`, without their intervals, which depend on the number of faults.
-fn propagation(sample: &Sample) -> Option<Vec<(&'static str, &'static str, f64)>> {
-    let values = rows_of_kv(sample)?
+fn staleness_values(sample: &GeneratedScenario) -> Option<Vec<(&'static str, &'static str, f64)>> {
+    let values = kv_rows(sample)?
         .into_iter()
         .filter(|row| row.metric().name() == "staleness")
         .map(|row| (row.metric().name(), row.stat().name(), row.estimate.value));
@@ -66,7 +66,7 @@ fn propagation(sample: &Sample) -> Option<Vec<(&'static str, &'static str, f64)>
 /// themselves, the further checks after outages of an unrelated location find nothing new.
 #[test]
 #[ignore = "slow"]
-fn further_checks_change_no_propagation() {
+fn redundant_rechecks_leave_staleness_unchanged() {
     let outages = "fault.aaa = { what.site-down.at = 'aaa', rate = '10/s', for = '20ms' }";
     // With such a fault, requests have a timeout already.
     let scenarios = coupled().with_in_context(fault::site_failure);
@@ -74,15 +74,15 @@ fn further_checks_change_no_propagation() {
     let mut compared = 0;
     scenarios.check(90, |sample| {
         let sample = with_unrelated(sample);
-        let Some(without) = propagation(&sample) else {
+        let Some(baseline) = staleness_values(&sample) else {
             return;
         };
-        let Some(with) = propagation(&sample.with(outages)) else {
+        let Some(with_outages) = staleness_values(&sample.with(outages)) else {
             return;
         };
 
-        assert_eq!(without, with);
-        compared += usize::from(!with.is_empty());
+        assert_eq!(baseline, with_outages);
+        compared += usize::from(!with_outages.is_empty());
     });
     assert!(compared > 40, "only {compared} scenarios were compared");
 }

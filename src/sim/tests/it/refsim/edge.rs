@@ -1,16 +1,16 @@
 //! Edge caches in front of a quorum store: the reference model `edge` with `"read": "quorum"`.
 
-use edgelag_test_support::lab::{Finding, run};
+use edgelag_test_support::lab::{CaseResult, run};
 
-use super::{Quorum, Recorded, Seconds, compares, quorum_store};
+use super::{Quorum, Reference, TrialSeconds, assert_matches_reference, quorum_store};
 
 /// Edges read through caches from a quorum store. Its coordinator is at the origin, where writes
 /// begin.
 struct EdgeStore {
     edges: u32,
     /// Per second.
-    reads: u32,
-    writes: &'static str,
+    read_rate: u32,
+    write_rate: &'static str,
     keys: &'static str,
     cache: &'static str,
     quorum: Quorum,
@@ -20,11 +20,11 @@ struct EdgeStore {
     /// The delays between the origin and a replica.
     out: &'static str,
     back: &'static str,
-    seconds: Seconds,
+    seconds: TrialSeconds,
 }
 
 impl EdgeStore {
-    fn run(&self) -> Finding {
+    fn run(&self) -> CaseResult {
         let edges: Vec<String> = (1..=self.edges).map(|edge| format!("e{edge}")).collect();
         let EdgeStore {
             up,
@@ -40,8 +40,8 @@ impl EdgeStore {
         let text = quorum_store(&legs, "{ at = 'origin' }", self.quorum, self.seconds)
             .keys(self.keys)
             .with(&format!("cache.edge = {}", self.cache))
-            .readers(&edges.join(" "), &format!("{}/s", self.reads))
-            .writers("origin", self.writes);
+            .readers(&edges.join(" "), &format!("{}/s", self.read_rate))
+            .writers("origin", self.write_rate);
         run(&text.text())
     }
 }
@@ -55,11 +55,11 @@ impl EdgeStore {
 /// 10000.0, "duration_ms": 300000.0}
 /// ```
 #[test]
-fn ttl0_strict_own_fetches() {
-    let found = EdgeStore {
+fn ttl0_strict_uncoalesced() {
+    let result = EdgeStore {
         edges: 2,
-        reads: 20,
-        writes: "2/s",
+        read_rate: 20,
+        write_rate: "2/s",
         keys: "count = 20, popularity.zipf = 0.8",
         cache: r#"{ ttl = "0ms", coalesce = false }"#,
         quorum: Quorum { n: 3, r: 2, w: 2 },
@@ -67,23 +67,23 @@ fn ttl0_strict_own_fetches() {
         down: r#"{ exponential.mean = "20ms" }"#,
         out: r#"{ exponential.mean = "10ms" }"#,
         back: r#"{ exponential.mean = "10ms" }"#,
-        seconds: Seconds {
+        seconds: TrialSeconds {
             warmup: 10,
             measured: 300,
         },
     }
     .run();
 
-    let recorded = [
-        Recorded("stale_rate", 0.0, 0.0),
-        Recorded("lat_mean", 58.173_085_6, 0.172_446_778),
-        Recorded("lat_p50", 52.263_610_2, 0.159_638_212),
-        Recorded("lat_p99", 152.631_632, 0.953_353_417),
-        Recorded("wlat_mean", 18.366_502_3, 0.138_762_967),
-        Recorded("wlat_p50", 16.770_586_5, 0.179_920_478),
-        Recorded("wlat_p99", 46.773_457_8, 1.165_241_97),
+    let reference = [
+        Reference("stale_rate", 0.0, 0.0),
+        Reference("lat_mean", 58.173_085_6, 0.172_446_778),
+        Reference("lat_p50", 52.263_610_2, 0.159_638_212),
+        Reference("lat_p99", 152.631_632, 0.953_353_417),
+        Reference("wlat_mean", 18.366_502_3, 0.138_762_967),
+        Reference("wlat_p50", 16.770_586_5, 0.179_920_478),
+        Reference("wlat_p99", 46.773_457_8, 1.165_241_97),
     ];
-    compares("ttl0-strict-own-fetches", &found, &recorded);
+    assert_matches_reference("ttl0-strict-own-fetches", &result, &reference);
 }
 
 /// The same with coalescing. Reads can be stale despite the strict quorum, because they may share a
@@ -99,10 +99,10 @@ fn ttl0_strict_own_fetches() {
 #[test]
 #[ignore = "slow"]
 fn ttl0_strict_coalesced() {
-    let found = EdgeStore {
+    let result = EdgeStore {
         edges: 2,
-        reads: 20,
-        writes: "2/s",
+        read_rate: 20,
+        write_rate: "2/s",
         keys: "count = 20, popularity.zipf = 0.8",
         cache: r#"{ ttl = "1ns", coalesce = true }"#,
         quorum: Quorum { n: 3, r: 2, w: 2 },
@@ -110,29 +110,29 @@ fn ttl0_strict_coalesced() {
         down: r#"{ exponential.mean = "20ms" }"#,
         out: r#"{ exponential.mean = "10ms" }"#,
         back: r#"{ exponential.mean = "10ms" }"#,
-        seconds: Seconds {
+        seconds: TrialSeconds {
             warmup: 10,
             measured: 1000,
         },
     }
     .run();
 
-    let recorded = [
-        Recorded("stale_rate", 0.000_152_860_962, 2.768_582_15e-05),
-        Recorded("mean_k", 0.000_152_860_962, 2.768_582_15e-05),
-        Recorded("mean_delta_ms", 0.003_290_154_01, 0.000_869_365_058),
-        Recorded("P_k0", 0.999_847_139, 2.768_582_15e-05),
-        Recorded("P_k1", 0.000_152_860_962, 2.768_582_15e-05),
-        Recorded("delayed", 0.091_086_169_1, 0.000_779_019_739),
-        Recorded("miss", 0.908_968_942, 0.000_773_806_566),
-        Recorded("lat_mean", 56.254_527_2, 0.089_728_603_8),
-        Recorded("lat_p50", 50.787_146_7, 0.094_404_071_8),
-        Recorded("lat_p99", 151.685_817, 0.555_062_088),
-        Recorded("wlat_mean", 18.228_637, 0.072_055_618_3),
-        Recorded("wlat_p50", 16.746_761_7, 0.089_316_706_8),
-        Recorded("wlat_p99", 45.082_031_8, 0.614_028_211),
+    let reference = [
+        Reference("stale_rate", 0.000_152_860_962, 2.768_582_15e-05),
+        Reference("mean_k", 0.000_152_860_962, 2.768_582_15e-05),
+        Reference("mean_delta_ms", 0.003_290_154_01, 0.000_869_365_058),
+        Reference("P_k0", 0.999_847_139, 2.768_582_15e-05),
+        Reference("P_k1", 0.000_152_860_962, 2.768_582_15e-05),
+        Reference("delayed", 0.091_086_169_1, 0.000_779_019_739),
+        Reference("miss", 0.908_968_942, 0.000_773_806_566),
+        Reference("lat_mean", 56.254_527_2, 0.089_728_603_8),
+        Reference("lat_p50", 50.787_146_7, 0.094_404_071_8),
+        Reference("lat_p99", 151.685_817, 0.555_062_088),
+        Reference("wlat_mean", 18.228_637, 0.072_055_618_3),
+        Reference("wlat_p50", 16.746_761_7, 0.089_316_706_8),
+        Reference("wlat_p99", 45.082_031_8, 0.614_028_211),
     ];
-    compares("ttl0-strict-coalesced", &found, &recorded);
+    assert_matches_reference("ttl0-strict-coalesced", &result, &reference);
 }
 
 /// One key, one edge and a partial quorum, so that a fetched value may already be stale.
@@ -146,10 +146,10 @@ fn ttl0_strict_coalesced() {
 #[test]
 #[ignore = "slow"]
 fn ttl5s_partial_one_key() {
-    let found = EdgeStore {
+    let result = EdgeStore {
         edges: 1,
-        reads: 5,
-        writes: "0.5/s",
+        read_rate: 5,
+        write_rate: "0.5/s",
         keys: "count = 1",
         cache: r#"{ ttl = "5000ms", coalesce = true }"#,
         quorum: Quorum { n: 3, r: 1, w: 1 },
@@ -157,32 +157,32 @@ fn ttl5s_partial_one_key() {
         down: r#"{ lognormal = { median = "40ms", sigma = 0.3 } }"#,
         out: r#"{ lognormal = { median = "30ms", sigma = 1.0 } }"#,
         back: r#"{ lognormal = { median = "30ms", sigma = 0.5 } }"#,
-        seconds: Seconds {
+        seconds: TrialSeconds {
             warmup: 100,
             measured: 20000,
         },
     }
     .run();
 
-    let recorded = [
-        Recorded("stale_rate", 0.607_342_757, 0.002_908_040_57),
-        Recorded("mean_k", 1.209_970_48, 0.009_422_099_15),
-        Recorded("mean_delta_ms", 1205.93955, 7.421_720_32),
-        Recorded("P_k0", 0.392_657_243, 0.002_908_040_57),
-        Recorded("P_k1", 0.271_039_303, 0.002_284_377_14),
-        Recorded("P_k2", 0.173_897_687, 0.001_658_754_21),
-        Recorded("P_k3", 0.094_599_757_9, 0.001_389_913_14),
-        Recorded("hit", 0.938_203_782, 0.000_207_252_855),
-        Recorded("delayed", 0.024_290_848_2, 0.000_199_571_139),
-        Recorded("miss", 0.037_505_370_3, 5.266_124_01e-05),
-        Recorded("lat_mean", 6.496_361_63, 0.023_344_242_2),
-        Recorded("lat_p50", 0.0, 0.0),
-        Recorded("lat_p99", 145.226_445, 0.438_176_882),
-        Recorded("wlat_mean", 46.037_069_8, 0.090_746_444_7),
-        Recorded("wlat_p50", 42.909_054_4, 0.092_637_812_4),
-        Recorded("wlat_p99", 105.690_063, 0.878_601_505),
+    let reference = [
+        Reference("stale_rate", 0.607_342_757, 0.002_908_040_57),
+        Reference("mean_k", 1.209_970_48, 0.009_422_099_15),
+        Reference("mean_delta_ms", 1205.93955, 7.421_720_32),
+        Reference("P_k0", 0.392_657_243, 0.002_908_040_57),
+        Reference("P_k1", 0.271_039_303, 0.002_284_377_14),
+        Reference("P_k2", 0.173_897_687, 0.001_658_754_21),
+        Reference("P_k3", 0.094_599_757_9, 0.001_389_913_14),
+        Reference("hit", 0.938_203_782, 0.000_207_252_855),
+        Reference("delayed", 0.024_290_848_2, 0.000_199_571_139),
+        Reference("miss", 0.037_505_370_3, 5.266_124_01e-05),
+        Reference("lat_mean", 6.496_361_63, 0.023_344_242_2),
+        Reference("lat_p50", 0.0, 0.0),
+        Reference("lat_p99", 145.226_445, 0.438_176_882),
+        Reference("wlat_mean", 46.037_069_8, 0.090_746_444_7),
+        Reference("wlat_p50", 42.909_054_4, 0.092_637_812_4),
+        Reference("wlat_p99", 105.690_063, 0.878_601_505),
     ];
-    compares("ttl5s-partial-one-key", &found, &recorded);
+    assert_matches_reference("ttl5s-partial-one-key", &result, &reference);
 }
 
 /// Many keys of Zipf popularity at three edges.
@@ -196,10 +196,10 @@ fn ttl5s_partial_one_key() {
 #[test]
 #[ignore = "slow"]
 fn ttl30s_zipf_three_edges() {
-    let found = EdgeStore {
+    let result = EdgeStore {
         edges: 3,
-        reads: 50,
-        writes: "5/s",
+        read_rate: 50,
+        write_rate: "5/s",
         keys: "count = 200, popularity.zipf = 0.9",
         cache: r#"{ ttl = "30000ms", coalesce = true }"#,
         quorum: Quorum { n: 3, r: 1, w: 2 },
@@ -207,32 +207,32 @@ fn ttl30s_zipf_three_edges() {
         down: r#"{ lognormal = { median = "20ms", sigma = 0.3 } }"#,
         out: r#"{ lognormal = { median = "15ms", sigma = 0.4 } }"#,
         back: r#"{ lognormal = { median = "15ms", sigma = 0.4 } }"#,
-        seconds: Seconds {
+        seconds: TrialSeconds {
             warmup: 100,
             measured: 1500,
         },
     }
     .run();
 
-    let recorded = [
-        Recorded("stale_rate", 0.498_400_569, 0.001_460_846_75),
-        Recorded("mean_k", 2.409_805_82, 0.024_397_431_1),
-        Recorded("mean_delta_ms", 6323.20181, 25.826_105_6),
-        Recorded("P_k0", 0.501_599_431, 0.001_460_846_75),
-        Recorded("P_k1", 0.157_629_44, 0.001_225_629_08),
-        Recorded("P_k2", 0.081_063_508_1, 0.001_005_692_73),
-        Recorded("P_k3", 0.051_134_127_8, 0.000_853_952_726),
-        Recorded("hit", 0.895_004_952, 0.000_122_661_345),
-        Recorded("delayed", 0.001_960_318_1, 3.683_290_62e-05),
-        Recorded("miss", 0.103_038_511, 0.000_127_054_66),
-        Recorded("lat_mean", 6.955_488_07, 0.009_676_082_69),
-        Recorded("lat_p50", 0.0, 0.0),
-        Recorded("lat_p99", 80.874_837_1, 0.068_407_406_1),
-        Recorded("wlat_mean", 31.746_179_4, 0.035_541_646_8),
-        Recorded("wlat_p50", 31.146_772_4, 0.045_198_034_2),
-        Recorded("wlat_p99", 48.864_732_4, 0.180_858_788),
+    let reference = [
+        Reference("stale_rate", 0.498_400_569, 0.001_460_846_75),
+        Reference("mean_k", 2.409_805_82, 0.024_397_431_1),
+        Reference("mean_delta_ms", 6323.20181, 25.826_105_6),
+        Reference("P_k0", 0.501_599_431, 0.001_460_846_75),
+        Reference("P_k1", 0.157_629_44, 0.001_225_629_08),
+        Reference("P_k2", 0.081_063_508_1, 0.001_005_692_73),
+        Reference("P_k3", 0.051_134_127_8, 0.000_853_952_726),
+        Reference("hit", 0.895_004_952, 0.000_122_661_345),
+        Reference("delayed", 0.001_960_318_1, 3.683_290_62e-05),
+        Reference("miss", 0.103_038_511, 0.000_127_054_66),
+        Reference("lat_mean", 6.955_488_07, 0.009_676_082_69),
+        Reference("lat_p50", 0.0, 0.0),
+        Reference("lat_p99", 80.874_837_1, 0.068_407_406_1),
+        Reference("wlat_mean", 31.746_179_4, 0.035_541_646_8),
+        Reference("wlat_p50", 31.146_772_4, 0.045_198_034_2),
+        Reference("wlat_p99", 48.864_732_4, 0.180_858_788),
     ];
-    compares("ttl30s-zipf-three-edges", &found, &recorded);
+    assert_matches_reference("ttl30s-zipf-three-edges", &result, &reference);
 }
 
 /// Slow fetches without coalescing: an older response may overwrite a newer one.
@@ -245,11 +245,11 @@ fn ttl30s_zipf_three_edges() {
 /// ```
 #[test]
 #[ignore = "slow"]
-fn ttl2s_slow_origin_own_fetches() {
-    let found = EdgeStore {
+fn ttl2s_slow_origin_uncoalesced() {
+    let result = EdgeStore {
         edges: 2,
-        reads: 10,
-        writes: "1/s",
+        read_rate: 10,
+        write_rate: "1/s",
         keys: "count = 10",
         cache: r#"{ ttl = "2000ms", coalesce = false }"#,
         quorum: Quorum { n: 3, r: 2, w: 1 },
@@ -257,31 +257,31 @@ fn ttl2s_slow_origin_own_fetches() {
         down: r#"{ exponential.mean = "200ms" }"#,
         out: r#"{ exponential.mean = "50ms" }"#,
         back: r#"{ exponential.mean = "20ms" }"#,
-        seconds: Seconds {
+        seconds: TrialSeconds {
             warmup: 10,
             measured: 4000,
         },
     }
     .run();
 
-    let recorded = [
-        Recorded("stale_rate", 0.065_931_767_9, 0.000_807_752_109),
-        Recorded("mean_k", 0.071_029_477, 0.000_890_795_908),
-        Recorded("mean_delta_ms", 50.962_358_9, 0.745_659_083),
-        Recorded("P_k0", 0.934_068_232, 0.000_807_752_109),
-        Recorded("P_k1", 0.061_146_252_5, 0.000_761_808_5),
-        Recorded("P_k2", 0.004_490_223_75, 0.000_152_210_41),
-        Recorded("P_k3", 0.000_278_389_567, 4.415_830_9e-05),
-        Recorded("hit", 0.598_541_912, 0.000_640_474_487),
-        Recorded("miss", 0.401_509_39, 0.000_641_691_332),
-        Recorded("lat_mean", 185.657_729, 0.492_715_937),
-        Recorded("lat_p50", 0.0, 0.0),
-        Recorded("lat_p99", 1181.19404, 3.540_989_89),
-        Recorded("wlat_mean", 31.967_745_5, 0.150_676_752),
-        Recorded("wlat_p50", 27.453_981_6, 0.216_357_297),
-        Recorded("wlat_p99", 101.086_549, 1.026_898_57),
+    let reference = [
+        Reference("stale_rate", 0.065_931_767_9, 0.000_807_752_109),
+        Reference("mean_k", 0.071_029_477, 0.000_890_795_908),
+        Reference("mean_delta_ms", 50.962_358_9, 0.745_659_083),
+        Reference("P_k0", 0.934_068_232, 0.000_807_752_109),
+        Reference("P_k1", 0.061_146_252_5, 0.000_761_808_5),
+        Reference("P_k2", 0.004_490_223_75, 0.000_152_210_41),
+        Reference("P_k3", 0.000_278_389_567, 4.415_830_9e-05),
+        Reference("hit", 0.598_541_912, 0.000_640_474_487),
+        Reference("miss", 0.401_509_39, 0.000_641_691_332),
+        Reference("lat_mean", 185.657_729, 0.492_715_937),
+        Reference("lat_p50", 0.0, 0.0),
+        Reference("lat_p99", 1181.19404, 3.540_989_89),
+        Reference("wlat_mean", 31.967_745_5, 0.150_676_752),
+        Reference("wlat_p50", 27.453_981_6, 0.216_357_297),
+        Reference("wlat_p99", 101.086_549, 1.026_898_57),
     ];
-    compares("ttl2s-slow-origin-own-fetches", &found, &recorded);
+    assert_matches_reference("ttl2s-slow-origin-own-fetches", &result, &reference);
 }
 
 /// Five replicas, uniformly distributed delays, and coalesced fetches.
@@ -295,10 +295,10 @@ fn ttl2s_slow_origin_own_fetches() {
 #[test]
 #[ignore = "slow"]
 fn ttl1s_five_replicas_coalesced() {
-    let found = EdgeStore {
+    let result = EdgeStore {
         edges: 2,
-        reads: 20,
-        writes: "4/s",
+        read_rate: 20,
+        write_rate: "4/s",
         keys: "count = 8, popularity.zipf = 1.1",
         cache: r#"{ ttl = "1000ms", coalesce = true }"#,
         quorum: Quorum { n: 5, r: 2, w: 3 },
@@ -306,30 +306,30 @@ fn ttl1s_five_replicas_coalesced() {
         down: r#"{ uniform = { min = "10ms", max = "90ms" } }"#,
         out: r#"{ exponential.mean = "40ms" }"#,
         back: r#"{ uniform = { min = "5ms", max = "25ms" } }"#,
-        seconds: Seconds {
+        seconds: TrialSeconds {
             warmup: 10,
             measured: 2000,
         },
     }
     .run();
 
-    let recorded = [
-        Recorded("stale_rate", 0.248_612_699, 0.001_457_133_12),
-        Recorded("mean_k", 0.369_417_178, 0.003_271_535_47),
-        Recorded("mean_delta_ms", 94.926_341_3, 0.624_822_692),
-        Recorded("P_k0", 0.751_387_301, 0.001_457_133_12),
-        Recorded("P_k1", 0.164_252_869, 0.001_031_423_96),
-        Recorded("P_k2", 0.057_810_728_6, 0.001_071_938_7),
-        Recorded("P_k3", 0.019_000_083_5, 0.000_534_201_77),
-        Recorded("hit", 0.678_176_637, 0.000_498_772_318),
-        Recorded("delayed", 0.089_999_307_2, 0.000_439_242_007),
-        Recorded("miss", 0.231_850_301, 0.000_345_747_585),
-        Recorded("lat_mean", 37.245_569_7, 0.057_510_944),
-        Recorded("lat_p50", 0.0, 0.0),
-        Recorded("lat_p99", 194.176_393, 0.196_488_012),
-        Recorded("wlat_mean", 46.810_124_6, 0.082_538_419_7),
-        Recorded("wlat_p50", 43.187_519, 0.130_572_493),
-        Recorded("wlat_p99", 106.027_989, 0.856_347_069),
+    let reference = [
+        Reference("stale_rate", 0.248_612_699, 0.001_457_133_12),
+        Reference("mean_k", 0.369_417_178, 0.003_271_535_47),
+        Reference("mean_delta_ms", 94.926_341_3, 0.624_822_692),
+        Reference("P_k0", 0.751_387_301, 0.001_457_133_12),
+        Reference("P_k1", 0.164_252_869, 0.001_031_423_96),
+        Reference("P_k2", 0.057_810_728_6, 0.001_071_938_7),
+        Reference("P_k3", 0.019_000_083_5, 0.000_534_201_77),
+        Reference("hit", 0.678_176_637, 0.000_498_772_318),
+        Reference("delayed", 0.089_999_307_2, 0.000_439_242_007),
+        Reference("miss", 0.231_850_301, 0.000_345_747_585),
+        Reference("lat_mean", 37.245_569_7, 0.057_510_944),
+        Reference("lat_p50", 0.0, 0.0),
+        Reference("lat_p99", 194.176_393, 0.196_488_012),
+        Reference("wlat_mean", 46.810_124_6, 0.082_538_419_7),
+        Reference("wlat_p50", 43.187_519, 0.130_572_493),
+        Reference("wlat_p99", 106.027_989, 0.856_347_069),
     ];
-    compares("ttl1s-five-replicas-coalesced", &found, &recorded);
+    assert_matches_reference("ttl1s-five-replicas-coalesced", &result, &reference);
 }

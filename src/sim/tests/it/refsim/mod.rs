@@ -13,12 +13,12 @@ mod edge;
 mod leaderless;
 
 use edgelag_model::workload::OpKind;
-use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, RESOLUTION, millis, reads, standard_error};
+use edgelag_stats::IntervalEstimate;
+use edgelag_test_support::lab::{CaseResult, RESOLUTION, millis, reads, standard_error};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 /// A result of the Python simulator: mean and 95% half-width of 20 replications.
-struct Recorded(&'static str, f64, f64);
+struct Reference(&'static str, f64, f64);
 
 /// The 97.5% quantile of Student's t with 19 degrees of freedom, as in that simulator.
 const T_975: f64 = 2.093;
@@ -27,23 +27,23 @@ const T_99995: f64 = 4.346;
 
 /// Asserts that the difference from the recorded result lies within its 99.99% interval. There are
 /// more than a hundred comparisons, so one in ten random seeds would fail at 99.9%.
-fn compares(setting: &str, found: &Finding, recorded: &[Recorded]) {
-    for &Recorded(metric, mean, half_width) in recorded {
-        let estimate = estimate(found, metric);
-        let here = if estimate.interval.is_some() {
+fn assert_matches_reference(setting: &str, result: &CaseResult, reference: &[Reference]) {
+    for &Reference(metric, mean, half_width) in reference {
+        let estimate = estimate(result, metric);
+        let std_error = if estimate.interval.is_some() {
             standard_error(&estimate)
         } else {
             0.0
         };
-        let there = half_width / T_975;
-        let off = estimate.value - mean;
-        let within = T_99995 * here.hypot(there) + resolution(metric) * mean;
+        let reference_std_error = half_width / T_975;
+        let difference = estimate.value - mean;
+        let tolerance = T_99995 * std_error.hypot(reference_std_error) + resolution(metric) * mean;
         let comparison = format!(
-            "{setting} {metric}: {:.7} for {mean:.7}, {off:+.2e} of {within:.2e}",
+            "{setting} {metric}: {:.7} for {mean:.7}, {difference:+.2e} of {tolerance:.2e}",
             estimate.value
         );
         println!("{comparison}");
-        assert!(off.abs() <= within, "{comparison}");
+        assert!(difference.abs() <= tolerance, "{comparison}");
     }
 }
 
@@ -55,35 +55,36 @@ fn resolution(metric: &str) -> f64 {
     }
 }
 
-fn estimate(found: &Finding, metric: &str) -> Estimate {
-    let behind = |k: usize| found.share(|tally| (tally.all.behind_by(k), reads(tally)));
+fn estimate(result: &CaseResult, metric: &str) -> IntervalEstimate {
+    let behind =
+        |k: usize| result.fraction(|counters| (counters.all.behind_by(k), reads(counters)));
     match metric {
         // Events that never occurred have the value 0 and a bound in both programs.
-        "stale_rate" if found.read("stale_rate", "rate").value == 0.0 => Estimate {
+        "stale_rate" if result.read("stale_rate", "rate").value == 0.0 => IntervalEstimate {
             interval: None,
-            ..found.read("stale_rate", "rate")
+            ..result.read("stale_rate", "rate")
         },
-        "stale_rate" => found.read("stale_rate", "rate"),
-        "mean_k" => found.read("behind", "mean"),
-        "mean_delta_ms" => found.ratio(|tally| {
+        "stale_rate" => result.read("stale_rate", "rate"),
+        "mean_k" => result.read("behind", "mean"),
+        "mean_delta_ms" => result.ratio(|counters| {
             (
-                tally.all.op(OpKind::Read).checked.overdue as f64 / 1e6,
-                reads(tally),
+                counters.all.op(OpKind::Read).checked.overdue as f64 / 1e6,
+                reads(counters),
             )
         }),
         "P_k0" => behind(0),
         "P_k1" => behind(1),
         "P_k2" => behind(2),
         "P_k3" => behind(3),
-        "hit" => found.metric("edge", "hit_ratio", "rate"),
-        "delayed" => found.read("coalesced_ratio", "rate"),
-        "miss" => found.origin_fraction(),
-        "lat_mean" => millis(found.read("latency", "mean")),
-        "lat_p50" => millis(found.read("latency", "p50")),
-        "lat_p99" => millis(found.read("latency", "p99")),
-        "wlat_mean" => millis(found.write("latency", "mean")),
-        "wlat_p50" => millis(found.write("latency", "p50")),
-        "wlat_p99" => millis(found.write("latency", "p99")),
+        "hit" => result.metric("edge", "hit_ratio", "rate"),
+        "delayed" => result.read("coalesced_ratio", "rate"),
+        "miss" => result.origin_fraction(),
+        "lat_mean" => millis(result.read("latency", "mean")),
+        "lat_p50" => millis(result.read("latency", "p50")),
+        "lat_p99" => millis(result.read("latency", "p99")),
+        "wlat_mean" => millis(result.write("latency", "mean")),
+        "wlat_p50" => millis(result.write("latency", "p50")),
+        "wlat_p99" => millis(result.write("latency", "p99")),
         other => panic!("unknown figure {other}"),
     }
 }
@@ -98,13 +99,18 @@ struct Quorum {
 
 /// The parts of a trial.
 #[derive(Clone, Copy)]
-struct Seconds {
+struct TrialSeconds {
     warmup: u32,
     measured: u32,
 }
 
 /// A quorum store whose messages have these delays.
-fn quorum_store(legs: &str, coordinator: &str, quorum: Quorum, seconds: Seconds) -> ScenarioText {
+fn quorum_store(
+    legs: &str,
+    coordinator: &str,
+    quorum: Quorum,
+    seconds: TrialSeconds,
+) -> ScenarioText {
     let Quorum { n, r, w } = quorum;
     let replicas: Vec<String> = (1..=n).map(|replica| format!("r{replica}")).collect();
     let policy = format!("quorum = {{ r = {r}, w = {w}, coordinator = {coordinator} }}");

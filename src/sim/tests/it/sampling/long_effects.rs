@@ -4,7 +4,7 @@
 use indoc::formatdoc;
 
 use edgelag_test_support::lab::{complement, load, run};
-use edgelag_test_support::sample_comparison::Comparison;
+use edgelag_test_support::sample_comparison::SamplingComparison;
 
 /// A namespace with one replica. `rest` has its keys, its clients and all else.
 fn scenario(duration: &str, rest: &str) -> String {
@@ -18,33 +18,35 @@ fn scenario(duration: &str, rest: &str) -> String {
         {rest}"}
 }
 
-fn compare(duration: &str, rest: &str) -> Comparison {
-    Comparison::run(&scenario(duration, rest), 20_000)
+fn compare(duration: &str, rest: &str) -> SamplingComparison {
+    SamplingComparison::run(&scenario(duration, rest), 20_000)
 }
 
 #[test]
 #[ignore = "slow: full runs"]
-fn the_margin_covers_retries() {
-    let of_clients = "namespace.kv.keys.count = 50
+fn window_margin_covers_retries() {
+    let client_retries = "namespace.kv.keys.count = 50
         client.users.reads = '30/s'
         client.users.writes = '15/s'
         client.users.timeout = '150ms'
         client.users.retries = { retries = 3, backoff = '20s' }
         network.jitter.exponential.mean = '50ms'";
-    compare("1h", of_clients).assert_alike("latency", 0.0, |it| it.write("latency", "mean"));
+    compare("1h", client_retries)
+        .assert_agree("latency", 0.0, |result| result.write("latency", "mean"));
 
-    let of_updates = "namespace.kv.keys.count = 10
+    let update_retries = "namespace.kv.keys.count = 10
         namespace.kv.updates.compare-and-set = { retries = 6, backoff = '10s' }
         namespace.kv.cache.edge.ttl = '1s'
         client.users.reads = '10/s'
         client.users.updates = '8/s'";
-    compare("2h", of_updates)
-        .assert_alike("latency", 0.0, |it| it.metric("update", "latency", "mean"));
+    compare("2h", update_retries).assert_agree("latency", 0.0, |result| {
+        result.metric("update", "latency", "mean")
+    });
 }
 
 #[test]
 #[ignore = "slow: full runs"]
-fn the_margin_covers_purges_and_expired_entries() {
+fn window_margin_covers_purges_and_expired_entries() {
     let traffic = "namespace.kv.visibility.writes = 0
         client.users.reads = '70/s'
         client.users.writes = '10/s'\n";
@@ -52,7 +54,7 @@ fn the_margin_covers_purges_and_expired_entries() {
         let rest = formatdoc! {"
             {traffic}namespace.kv.keys.count = 100
             namespace.kv.cache.edge = {{ ttl = '10s', purge.{purge} }}"};
-        compare("1h", &rest).assert_alike(purge, 0.0, |it| it.read("hit_ratio", "rate"));
+        compare("1h", &rest).assert_agree(purge, 0.0, |result| result.read("hit_ratio", "rate"));
     }
 
     let errors = "namespace.kv.keys.count = 2000
@@ -60,13 +62,13 @@ fn the_margin_covers_purges_and_expired_entries() {
         namespace.kv.timeout = '150ms'
         network.jitter.exponential.mean = '30ms'";
     compare("1h", &format!("{traffic}{errors}"))
-        .assert_alike("failed", 0.0, |it| it.read("error_rate", "rate"));
+        .assert_agree("failed", 0.0, |result| result.read("error_rate", "rate"));
 }
 
 /// A key with m writes a second and a dead time of 60 s rejects the share 60 m / (1 + 60 m).
 #[test]
 #[ignore = "slow"]
-fn a_slow_limit_on_writes_rejects_as_a_dead_time() {
+fn per_key_write_quota_matches_dead_time_model() {
     let rest = "sample = 20_000
         namespace.kv.keys.count = 200
         namespace.kv.quota.writes_per_key = '1/min'
@@ -79,7 +81,7 @@ fn a_slow_limit_on_writes_rejects_as_a_dead_time() {
 
 #[test]
 #[ignore = "slow: full runs"]
-fn the_margin_covers_repairs_and_wrong_clocks() {
+fn window_margin_covers_repairs_and_clock_skew() {
     let repairs = "trials = 20
         duration = '1h'
         namespace.kv.keys.count = 50
@@ -93,8 +95,9 @@ fn the_margin_covers_repairs_and_wrong_clocks() {
         at = ['SJC', 'FRA']
         reads = '70/s'
         writes = '10/s'";
-    Comparison::run(repairs, 20_000)
-        .assert_alike("visibility", 0.01, |it| it.read("t_visibility", "p99"));
+    SamplingComparison::run(repairs, 20_000).assert_agree("visibility", 0.01, |result| {
+        result.read("t_visibility", "p99")
+    });
 
     let clocks = "trials = 20
         duration = '2h'
@@ -108,12 +111,13 @@ fn the_margin_covers_repairs_and_wrong_clocks() {
         at = { IAD = 30, SIN = 1 }
         reads = '1/s'
         writes = '10/s'";
-    Comparison::run(clocks, 2_000).assert_alike("stale", 0.0, |it| it.read("stale_rate", "rate"));
+    SamplingComparison::run(clocks, 2_000)
+        .assert_agree("stale", 0.0, |result| result.read("stale_rate", "rate"));
 }
 
 #[test]
 #[ignore = "slow: full runs"]
-fn keys_enter_a_window_with_the_values_of_a_long_run() {
+fn windows_start_with_long_run_key_state() {
     let later_step = "namespace.kv.keys = { count = 1000, existing = 0 }
         client.users.reads = '40/s'
         client.editors.at = 'FRA'
@@ -127,15 +131,15 @@ fn keys_enter_a_window_with_the_values_of_a_long_run() {
     let at_one_location = scenario("24h", daily_expiry).replace("'SJC', ", "");
 
     for text in [scenario("2h", later_step), at_one_location] {
-        Comparison::run(&text, 20_000)
-            .assert_alike("not found", 0.0, |it| it.read("not_found", "rate"));
+        SamplingComparison::run(&text, 20_000)
+            .assert_agree("not found", 0.0, |result| result.read("not_found", "rate"));
     }
 }
 
 #[test]
 #[ignore = "slow: full runs"]
-fn the_aftermath_of_a_fault_is_simulated_in_full() {
-    let wrong_clock = "namespace.kv.replication.multi-primary = {}
+fn fault_recovery_is_fully_simulated() {
+    let clock_skew = "namespace.kv.replication.multi-primary = {}
         namespace.kv.conflicts.clock.skew.normal = '1ms'
         [fault.ahead]
         what.clock = { at = 'FRA', ahead = '3min' }
@@ -152,7 +156,7 @@ fn the_aftermath_of_a_fault_is_simulated_in_full() {
         start = '10min'
         for = '30s'";
 
-    for rest in [wrong_clock, slow_catch_up, slow_link] {
+    for rest in [clock_skew, slow_catch_up, slow_link] {
         let text = format!(
             "trials = 20
             duration = '1h'
@@ -165,14 +169,15 @@ fn the_aftermath_of_a_fault_is_simulated_in_full() {
             client.users.writes = '10/s'
             {rest}"
         );
-        Comparison::run(&text, 20_000).assert_alike(rest, 0.0, |it| it.read("stale_rate", "rate"));
+        SamplingComparison::run(&text, 20_000)
+            .assert_agree(rest, 0.0, |result| result.read("stale_rate", "rate"));
     }
 }
 
 /// One read in ten is slower than the 90th percentile. Each location needs 100 reads to know that.
 #[test]
 #[ignore = "slow"]
-fn each_city_has_enough_reads_to_learn_when_to_hedge() {
+fn each_location_learns_hedge_delay() {
     let rest = "sample = 1_000
         network.jitter.exponential.mean = '30ms'
         namespace.kv.keys.count = 2000
@@ -186,7 +191,7 @@ fn each_city_has_enough_reads_to_learn_when_to_hedge() {
 /// windows of the other days without operations.
 #[test]
 #[ignore = "slow"]
-fn windows_are_no_shorter_than_saves_work() {
+fn fault_does_not_starve_other_windows() {
     let rest = "sample = 10_000
         namespace.kv.keys.count = 1_000_000
         client.users.reads = '10000/s'
@@ -199,7 +204,7 @@ fn windows_are_no_shorter_than_saves_work() {
 }
 
 #[test]
-fn caches_that_stay_in_step_get_a_warning() {
+fn warns_about_synchronized_caches() {
     let restarted = "sample = 20_000
         namespace.kv.keys.count = 100_000
         namespace.kv.cache.edge.ttl = '5s'
@@ -211,9 +216,9 @@ fn caches_that_stay_in_step_get_a_warning() {
     let warnings = |rest: &str| load(&scenario("1h", rest)).warnings().join("\n");
 
     assert_eq!(warnings(restarted), "");
-    let in_step = warnings(&format!("{restarted}require = ['staleness.p50 < 4s']"));
+    let warning = warnings(&format!("{restarted}require = ['staleness.p50 < 4s']"));
     assert!(
-        in_step.contains("`staleness` may be overestimated"),
-        "{in_step}"
+        warning.contains("`staleness` may be overestimated"),
+        "{warning}"
     );
 }

@@ -3,7 +3,7 @@
 use indoc::indoc;
 
 use edgelag_base::{Duration, Time};
-use edgelag_model::case::{Band, Case, Sample};
+use edgelag_model::case::{Band, Case, SamplingPlan};
 use edgelag_test_support::lab::{load, load_with, run, try_load};
 
 /// A million operations a second over 300 locations and 100 million keys, for a day.
@@ -29,12 +29,12 @@ mix = { read = 0.9999, write = 0.0001 }
 
 #[track_caller]
 fn planet_with(settings: &[&str]) -> Case {
-    let settings: Vec<String> = settings.iter().map(|&it| it.to_owned()).collect();
+    let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     load_with(PLANET, &settings).cases.remove(0)
 }
 
 #[track_caller]
-fn sample_of(case: &Case) -> &Sample {
+fn sampling_plan(case: &Case) -> &SamplingPlan {
     case.sample.as_deref().expect("the case is sampled")
 }
 
@@ -42,17 +42,17 @@ fn sample_of(case: &Case) -> &Sample {
 /// ranks by an independent script, give 49.5% hits and 28.6% stale reads.
 #[test]
 #[ignore = "slow: five trials of a million operations"]
-fn a_planet_has_the_hits_and_stale_reads_of_the_formulas() {
-    let found = run(PLANET);
+fn planet_scale_matches_renewal_formulas() {
+    let result = run(PLANET);
     for (metric, expected) in [("hit_ratio", 0.495), ("stale_rate", 0.286)] {
-        let (low, high) = found.read(metric, "rate").interval.unwrap();
+        let (low, high) = result.read(metric, "rate").interval.unwrap();
         assert!((low..high).contains(&expected), "{metric}: {low} to {high}");
         assert!(high - low <= 0.02, "{metric}: {low} to {high}");
     }
 }
 
 #[test]
-fn the_work_depends_on_neither_rate_nor_keys_nor_duration() {
+fn work_is_independent_of_rate_keys_and_duration() {
     for setting in [
         "seed=1",
         "client.users.arrivals.poisson=33333/s",
@@ -68,7 +68,7 @@ fn the_work_depends_on_neither_rate_nor_keys_nor_duration() {
 }
 
 #[test]
-fn only_long_trials_are_sampled_unless_the_scenario_says_otherwise() {
+fn samples_only_long_trials_by_default() {
     let is_sampled = |settings: &[&str]| planet_with(settings).sample.is_some();
     let uncached = "namespace.kv.cache=off";
 
@@ -81,7 +81,7 @@ fn only_long_trials_are_sampled_unless_the_scenario_says_otherwise() {
 
 /// Otherwise `limits.operations` would let endless runs pass.
 #[test]
-fn work_that_no_sample_saves_is_counted() {
+fn work_estimate_includes_unsampled_operations() {
     let ticks = indoc! {r#"
         [client.ticks]
         at = "IAD"
@@ -97,7 +97,7 @@ fn work_that_no_sample_saves_is_counted() {
 }
 
 #[test]
-fn a_point_of_a_sweep_that_turns_the_sample_off_gets_no_warning() {
+fn unsampled_sweep_point_does_not_warn() {
     let text = PLANET.replace("24h", "10min");
     let scenario = load(&format!("{text}[sweep]\nsample = [1_000_000, \"off\"]\n"));
 
@@ -107,7 +107,7 @@ fn a_point_of_a_sweep_that_turns_the_sample_off_gets_no_warning() {
 }
 
 #[test]
-fn a_tiny_sample_is_refused() {
+fn rejects_tiny_sample() {
     let error = try_load(&format!("sample = 16\n{PLANET}"), "").unwrap_err();
     assert!(
         error.contains("`sample` is 16; it must be at least 1000"),
@@ -118,7 +118,7 @@ fn a_tiny_sample_is_refused() {
 /// Each rank and each instant must belong to exactly one stratum or period, or the weights would
 /// not add up to the whole.
 #[test]
-fn strata_and_periods_cover_everything_once() {
+fn strata_and_periods_have_no_gaps_or_overlaps() {
     for setting in [
         "seed=1",
         "namespace.kv.keys.popularity.zipf=0",
@@ -131,7 +131,7 @@ fn strata_and_periods_cover_everything_once() {
         "duration=86399999ms",
     ] {
         let case = planet_with(&[setting]);
-        let sample = sample_of(&case);
+        let sample = sampling_plan(&case);
 
         for ranking in &sample.items[0].rankings {
             let mut next = 0;
@@ -156,7 +156,7 @@ fn strata_and_periods_cover_everything_once() {
 }
 
 #[test]
-fn a_peak_and_the_time_after_it_are_simulated_in_full() {
+fn peak_and_recovery_are_fully_simulated() {
     let peak = indoc! {r#"
         [peak.news]
         start = "10h"
@@ -166,7 +166,7 @@ fn a_peak_and_the_time_after_it_are_simulated_in_full() {
     let case = load(&format!("{PLANET}{peak}")).cases.remove(0);
     let minute = |count: u64| Time::ZERO + Duration::from_secs(count * 60);
 
-    let [before, during, after] = &sample_of(&case).periods[..] else {
+    let [before, during, after] = &sampling_plan(&case).periods[..] else {
         panic!("there are three periods");
     };
     assert!(before.weight > 1 && after.weight > 1);

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{NamespaceTally, Observations};
+use edgelag_sim::counters::{NamespaceCounters, TrialResult};
 use edgelag_test_support::generator::Scenarios;
 
 /// The counts from which the summary's metrics are derived.
-fn totals(tally: &NamespaceTally) -> [(&'static str, f64); 10] {
-    let reads = tally.all.op(OpKind::Read);
+fn totals(counters: &NamespaceCounters) -> [(&'static str, f64); 10] {
+    let reads = counters.all.op(OpKind::Read);
     let failed: u64 = reads.failed.iter().sum();
     [
         ("reads", reads.started() as f64),
@@ -16,16 +16,16 @@ fn totals(tally: &NamespaceTally) -> [(&'static str, f64); 10] {
         ("missed versions", reads.checked.behind as f64),
         ("failed reads", failed as f64),
         ("latency", reads.latency.sum() as f64),
-        ("hits", tally.all.first.hits as f64),
-        ("joined fetches", tally.all.first.coalesced as f64),
-        ("origin requests", tally.all.origin_requests as f64),
-        ("not found", tally.not_found as f64),
-        ("commits", tally.commits as f64),
+        ("hits", counters.all.first.hits as f64),
+        ("joined fetches", counters.all.first.coalesced as f64),
+        ("origin requests", counters.all.origin_requests as f64),
+        ("not found", counters.not_found as f64),
+        ("commits", counters.commits as f64),
     ]
 }
 
 /// The values of each count in all trials.
-fn totals_by_name(trials: &[Observations]) -> BTreeMap<&'static str, Vec<f64>> {
+fn totals_by_name(trials: &[TrialResult]) -> BTreeMap<&'static str, Vec<f64>> {
     let mut values: BTreeMap<_, Vec<f64>> = BTreeMap::new();
     for trial in trials {
         for (name, total) in totals(&trial.namespaces[0]) {
@@ -39,18 +39,18 @@ fn totals_by_name(trials: &[Observations]) -> BTreeMap<&'static str, Vec<f64>> {
 struct Mean {
     value: f64,
     variance: f64,
-    share_above_zero: f64,
+    nonzero_fraction: f64,
 }
 
 impl Mean {
     fn new(values: &[f64]) -> Mean {
         let count = values.len() as f64;
         let value = values.iter().sum::<f64>() / count;
-        let squares: f64 = values.iter().map(|it| (it - value).powi(2)).sum();
+        let squares: f64 = values.iter().map(|x| (x - value).powi(2)).sum();
         Mean {
             value,
             variance: squares / (count - 1.0) / count,
-            share_above_zero: values.iter().filter(|&&it| it > 0.0).count() as f64 / count,
+            nonzero_fraction: values.iter().filter(|&&x| x > 0.0).count() as f64 / count,
         }
     }
 }
@@ -59,34 +59,39 @@ impl Mean {
 /// degrees of freedom, chance exceeds 5.5 standard errors in one of 16,000.
 #[test]
 #[ignore = "slow: full runs of many scenarios"]
-fn before_release_weighted_counts_have_the_expectation_of_full_counts() {
-    let mut compared = 0;
+fn before_release_weighted_counts_are_unbiased() {
+    let mut comparisons = 0;
     let cases = Scenarios::read_heavy().check(80, |full| {
         let Some(sampled) = full.sampled() else {
             return;
         };
-        let unobserved = "namespace.kv.visibility.writes = 0";
-        let full = full.with(&format!("trials = 16, {unobserved}")).trials();
-        let sampled = sampled.with(&format!("trials = 64, {unobserved}")).trials();
+        let no_tracking = "namespace.kv.visibility.writes = 0";
+        let full = full.with(&format!("trials = 16, {no_tracking}")).trials();
+        let sampled = sampled
+            .with(&format!("trials = 64, {no_tracking}"))
+            .trials();
 
         let sampled_totals = totals_by_name(&sampled);
         for (name, full_totals) in totals_by_name(&full) {
             let expected = Mean::new(&full_totals);
-            let found = Mean::new(&sampled_totals[name]);
+            let actual = Mean::new(&sampled_totals[name]);
 
             // The mean of a rare event is far from normal.
-            if expected.share_above_zero < 0.75 || expected.value < 200.0 {
+            if expected.nonzero_fraction < 0.75 || expected.value < 200.0 {
                 continue;
             }
-            let error = (expected.variance + found.variance).sqrt();
+            let error = (expected.variance + actual.variance).sqrt();
             assert!(
-                (found.value - expected.value).abs() <= 5.5 * error,
+                (actual.value - expected.value).abs() <= 5.5 * error,
                 "{name}: {} instead of {}, with a standard error of {error}",
-                found.value,
+                actual.value,
                 expected.value
             );
-            compared += 1;
+            comparisons += 1;
         }
     });
-    assert!(compared >= cases, "only {compared} means were compared");
+    assert!(
+        comparisons >= cases,
+        "only {comparisons} means were compared"
+    );
 }

@@ -2,7 +2,7 @@
 
 use edgelag_experiment::Scope;
 use edgelag_model::case::{MetricName, Stat};
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab;
 
 const DAY: f64 = 86_400.0;
@@ -10,7 +10,7 @@ const TTL: f64 = 60.0;
 const READS: f64 = 5_000.0;
 
 /// Equally popular keys in one cache, without network delays.
-fn cached(keys: u32, writes_a_day: f64, rest: &str) -> String {
+fn cached_scenario(keys: u32, writes_per_day: f64, rest: &str) -> String {
     format!(
         "trials = 40
          network.rtt.constant = '0ms'
@@ -19,7 +19,7 @@ fn cached(keys: u32, writes_a_day: f64, rest: &str) -> String {
          namespace.kv.cache.edge.ttl = '{TTL}s'
          client.users.at = 'FRA'
          client.users.reads = '{READS}/s'
-         client.users.writes = '{writes_a_day}/day'
+         client.users.writes = '{writes_per_day}/day'
          {rest}"
     )
 }
@@ -43,11 +43,14 @@ fn stale_rate(reads: f64, writes: f64, loss: f64) -> f64 {
 
 /// Asserts agreement within twice the margin, which must itself be at most this share of the value.
 #[track_caller]
-fn assert_agrees(what: &str, estimate: Estimate, expected: f64, precision: f64) {
+fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64, precision: f64) {
     let (low, high) = estimate.interval.expect("several trials have an interval");
     let margin = (high - estimate.value).max(estimate.value - low);
 
-    let comparison = format!("{what}: {:e} ± {margin:e} for {expected:e}", estimate.value);
+    let comparison = format!(
+        "{label}: {:e} ± {margin:e} for {expected:e}",
+        estimate.value
+    );
     println!("{comparison}");
     assert!(
         (estimate.value - expected).abs() <= 2.0 * margin,
@@ -59,28 +62,28 @@ fn assert_agrees(what: &str, estimate: Estimate, expected: f64, precision: f64) 
 /// If windows were left to chance, a trial would have a write in about one of three.
 #[test]
 #[ignore = "slow"]
-fn rare_writes_give_stale_reads_but_keep_their_rate() {
-    for (keys, writes_a_day) in [(1, 3.0), (40, 5.0), (1_000, 100.0)] {
-        let found = lab::run(&cached(keys, writes_a_day, ""));
+fn rare_writes_cause_stale_reads_without_bias() {
+    for (keys, writes_per_day) in [(1, 3.0), (40, 5.0), (1_000, 100.0)] {
+        let result = lab::run(&cached_scenario(keys, writes_per_day, ""));
 
         let (reads, writes) = (
             READS / f64::from(keys),
-            writes_a_day / DAY / f64::from(keys),
+            writes_per_day / DAY / f64::from(keys),
         );
         let stale = stale_rate(reads, writes, 1.0);
-        assert_agrees("stale", found.read("stale_rate", "rate"), stale, 0.2);
+        assert_agrees("stale", result.read("stale_rate", "rate"), stale, 0.2);
         assert_agrees(
             "writes",
-            found.write("throughput", "rate"),
-            writes_a_day / DAY,
+            result.write("throughput", "rate"),
+            writes_per_day / DAY,
             0.15,
         );
-        assert_agrees("reads", found.read("throughput", "rate"), READS, 0.02);
+        assert_agrees("reads", result.read("throughput", "rate"), READS, 0.02);
 
         let fetches = READS / (1.0 + reads * TTL);
         assert_agrees(
             "fetches",
-            found.read("origin_requests", "rate"),
+            result.read("origin_requests", "rate"),
             fetches,
             0.03,
         );
@@ -90,7 +93,7 @@ fn rare_writes_give_stale_reads_but_keep_their_rate() {
 /// After each write, the entry is stale for the rest of its TTL, which is half of it on average.
 #[test]
 #[ignore = "slow"]
-fn rare_periodic_writes_give_stale_reads_but_keep_their_rate() {
+fn rare_periodic_writes_cause_stale_reads_without_bias() {
     for (keys, at, hours) in [
         (1, "'IAD'", 8.0),
         (1, "['IAD', 'SIN']", 1.0),
@@ -98,12 +101,12 @@ fn rare_periodic_writes_give_stale_reads_but_keep_their_rate() {
     ] {
         let editors =
             format!("client.editors = {{ at = {at}, arrivals.every = '{hours}h', mix.write = 1 }}");
-        let found = lab::run(&cached(keys, 0.0, &editors));
+        let result = lab::run(&cached_scenario(keys, 0.0, &editors));
 
         let writes = 1.0 / (3_600.0 * hours);
         let stale = writes / f64::from(keys) * TTL / 2.0;
-        assert_agrees("stale", found.read("stale_rate", "rate"), stale, 0.2);
-        assert_agrees("writes", found.write("throughput", "rate"), writes, 0.15);
+        assert_agrees("stale", result.read("stale_rate", "rate"), stale, 0.2);
+        assert_agrees("writes", result.write("throughput", "rate"), writes, 0.15);
     }
 }
 
@@ -111,16 +114,16 @@ fn rare_periodic_writes_give_stale_reads_but_keep_their_rate() {
 /// means.
 #[test]
 #[ignore = "slow"]
-fn rare_writes_follow_the_day() {
+fn rare_writes_follow_daily_cycle() {
     let day = "client.users.day.sine = { peak = '20h', night = 0.2 }";
-    let found = lab::run(&cached(1, 10.0, day).replace("trials = 40", "trials = 100"));
+    let result = lab::run(&cached_scenario(1, 10.0, day).replace("trials = 40", "trials = 100"));
 
     let amplitude = (1.0 - 0.2) / (1.0 + 0.2);
     let stale = stale_rate(READS, 10.0 / DAY, 1.0) * (1.0 + amplitude * amplitude / 2.0);
-    assert_agrees("stale", found.read("stale_rate", "rate"), stale, 0.2);
+    assert_agrees("stale", result.read("stale_rate", "rate"), stale, 0.2);
     assert_agrees(
         "writes",
-        found.write("throughput", "rate"),
+        result.write("throughput", "rate"),
         10.0 / DAY,
         0.15,
     );
@@ -128,17 +131,17 @@ fn rare_writes_follow_the_day() {
 
 #[test]
 #[ignore = "slow"]
-fn rarely_lost_purges_give_stale_reads() {
-    for (writes_a_day, loss) in [(3.0, 0.01), (1_440.0, 1e-4), (14_400.0, 1e-3)] {
+fn rare_purge_loss_causes_stale_reads() {
+    for (writes_per_day, loss) in [(3.0, 0.01), (1_440.0, 1e-4), (14_400.0, 1e-3)] {
         let purge = format!("namespace.kv.cache.edge.purge = {{ lease = true, loss = {loss} }}");
-        let found = lab::run(&cached(1, writes_a_day, &purge));
+        let result = lab::run(&cached_scenario(1, writes_per_day, &purge));
 
-        let stale = stale_rate(READS, writes_a_day / DAY, loss);
-        assert_agrees("stale", found.read("stale_rate", "rate"), stale, 0.25);
+        let stale = stale_rate(READS, writes_per_day / DAY, loss);
+        assert_agrees("stale", result.read("stale_rate", "rate"), stale, 0.25);
         assert_agrees(
             "writes",
-            found.write("throughput", "rate"),
-            writes_a_day / DAY,
+            result.write("throughput", "rate"),
+            writes_per_day / DAY,
             0.15,
         );
     }
@@ -148,7 +151,7 @@ fn rarely_lost_purges_give_stale_reads() {
 /// entry.
 #[test]
 #[ignore = "slow"]
-fn rare_deployments_break_some_of_many_visits() {
+fn rare_deployments_break_some_visits() {
     for arrivals in ["poisson = '2/day'", "every = '12h'"] {
         let rows = lab::rows(&format!(
             "trials = 40
@@ -164,10 +167,10 @@ fn rare_deployments_break_some_of_many_visits() {
         let mut failures = rows.iter().filter(|row| {
             row.metric() == MetricName::FlowFailures && row.stat() == Stat::Rate && row.is_overall()
         });
-        let of_visitors = failures.find(|row| *row.scope() == Scope::for_flow("visitors"));
+        let visitors_row = failures.find(|row| *row.scope() == Scope::for_flow("visitors"));
 
         let expected = READS * (54.0 - mean_survival(2.0 / DAY, 54.0)) / (1.0 + READS * TTL);
-        assert_agrees(arrivals, of_visitors.unwrap().estimate, expected, 0.2);
+        assert_agrees(arrivals, visitors_row.unwrap().estimate, expected, 0.2);
     }
 }
 
@@ -175,11 +178,11 @@ fn rare_deployments_break_some_of_many_visits() {
 /// about that, although the sample has ever fewer of the keys.
 #[test]
 #[ignore = "slow"]
-fn read_traffic_hides_no_lost_writes() {
+fn read_traffic_does_not_hide_lost_writes() {
     const TRIALS: f64 = 12.0;
 
     for reads in [2_000, 200_000, 2_000_000] {
-        let found = lab::run(&format!(
+        let result = lab::run(&format!(
             "trials = {TRIALS}
              duration = '10min'
              sample = 50_000
@@ -190,9 +193,12 @@ fn read_traffic_hides_no_lost_writes() {
              fault.crash = {{ what.site-down.at = 'IAD', start = '1min', for = '1min' }}"
         ));
 
-        let lost: Vec<u64> = found.each(|tally| tally.lost_writes).collect();
+        let lost: Vec<u64> = result.per_trial(|counters| counters.lost_writes).collect();
         let mean = lost.iter().sum::<u64>() as f64 / TRIALS;
-        assert!(lost.iter().all(|&it| it > 0), "{reads} reads/s: {lost:?}");
+        assert!(
+            lost.iter().all(|&count| count > 0),
+            "{reads} reads/s: {lost:?}"
+        );
         assert!(
             (mean - 10.0).abs() < 4.0 * (10.0 / TRIALS).sqrt(),
             "{reads} reads/s: {lost:?}"

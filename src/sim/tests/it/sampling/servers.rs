@@ -2,10 +2,10 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_model::case::{Reach, UnknownQueue};
+use edgelag_model::case::{QueueImpact, UnmodeledQueue};
 use edgelag_sim::{Execution, record_trial, run_trial};
-use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, load, load_with, run};
+use edgelag_stats::IntervalEstimate;
+use edgelag_test_support::lab::{CaseResult, load, load_with, run};
 
 /// A million reads a second for ten minutes, at one replica without a cache. `rest` continues the
 /// table of the namespace.
@@ -45,17 +45,17 @@ fn with_servers(servers: u32, mean: &str, rest: &str) -> String {
 }
 
 /// Half the length of the 95% interval.
-fn margin(estimate: Estimate) -> f64 {
+fn margin(estimate: IntervalEstimate) -> f64 {
     let (low, high) = estimate.interval.expect("several trials have an interval");
     (high - estimate.value).max(estimate.value - low)
 }
 
 /// Asserts agreement within twice the margin, which must itself be at most this share of the value.
 #[track_caller]
-fn agrees(what: &str, estimate: Estimate, expected: f64, precision: f64) {
+fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64, precision: f64) {
     let margin = margin(estimate);
     let comparison = format!(
-        "{what}: {:.7} ± {margin:.7} for {expected:.7}",
+        "{label}: {:.7} ± {margin:.7} for {expected:.7}",
         estimate.value
     );
     println!("{comparison}");
@@ -67,10 +67,10 @@ fn agrees(what: &str, estimate: Estimate, expected: f64, precision: f64) {
 }
 
 /// Erlang B: the share of requests that find all servers busy, without a queue.
-fn erlang_b(servers: u32, offered: f64) -> f64 {
+fn erlang_b(servers: u32, offered_load: f64) -> f64 {
     let mut blocked = 1.0;
     for server in 1..=servers {
-        blocked = offered * blocked / (f64::from(server) + offered * blocked);
+        blocked = offered_load * blocked / (f64::from(server) + offered_load * blocked);
     }
     blocked
 }
@@ -84,41 +84,46 @@ fn erlang_b(servers: u32, offered: f64) -> f64 {
 fn waits_follow_erlang_c() {
     for (servers, micros) in [(50, 40.0), (200, 190.0)] {
         let scenario = with_servers(servers, &format!("{micros}us"), "");
-        let found = run(&scenario.replace("sample = 100_000", "sample = 600_000"));
+        let result = run(&scenario.replace("sample = 100_000", "sample = 600_000"));
 
         let load = micros / f64::from(servers);
         let b = erlang_b(servers, micros);
-        let waiting = b / (1.0 - load * (1.0 - b));
-        let wait = waiting * micros * 1e-6 / (f64::from(servers) - micros);
+        let wait_probability = b / (1.0 - load * (1.0 - b));
+        let wait = wait_probability * micros * 1e-6 / (f64::from(servers) - micros);
 
-        let site = |metric, stat| found.site("FRA", metric, stat);
-        agrees("utilization", site("utilization", "rate"), load, 0.01);
+        let site = |metric, stat| result.site("FRA", metric, stat);
+        assert_agrees("utilization", site("utilization", "rate"), load, 0.01);
 
         // Histograms count less than 512 ns as no wait. Those who wait do so exponentially.
-        let beyond_512ns = waiting * (-512e-9 * waiting / wait).exp();
-        agrees("waiting", found.waits("FRA"), beyond_512ns, 0.2);
-        agrees("wait", site("queue_wait", "mean"), wait, 0.3);
-        agrees("queue", site("queue_length", "mean"), wait * 1e6, 0.3);
+        let beyond_512ns = wait_probability * (-512e-9 * wait_probability / wait).exp();
+        assert_agrees("waiting", result.queued_fraction("FRA"), beyond_512ns, 0.2);
+        assert_agrees("wait", site("queue_wait", "mean"), wait, 0.3);
+        assert_agrees("queue", site("queue_length", "mean"), wait * 1e6, 0.3);
     }
 }
 
 /// A million servers never queue. A million reads of 1 ms keep 1,000 busy.
 #[test]
 fn ample_servers_count_all_work() {
-    let found = run(&with_servers(1_000_000, "1ms", ""));
-    agrees("busy", found.site("FRA", "utilization", "rate"), 1e-3, 0.01);
+    let result = run(&with_servers(1_000_000, "1ms", ""));
+    assert_agrees(
+        "busy",
+        result.site("FRA", "utilization", "rate"),
+        1e-3,
+        0.01,
+    );
 
-    assert!(found.site("FRA", "queue_wait", "mean").value == 0.0);
+    assert!(result.site("FRA", "queue_wait", "mean").value == 0.0);
 }
 
 /// A permanent fault is a steady state. It doubles the load to 0.8, at which a request to M/M/1
 /// waits for four service times.
 #[test]
 #[ignore = "slow"]
-fn a_permanent_slowdown_is_steady() {
+fn permanent_slowdown_is_steady_state() {
     let fault = "[fault.slow]\nwhat.site-slow = { at = 'FRA', factor = 2 }";
     let text = with_servers(1, "400us", fault).replace("1000000/s", "1000/s");
-    agrees(
+    assert_agrees(
         "wait",
         run(&text).site("FRA", "queue_wait", "mean"),
         3.2e-3,
@@ -130,34 +135,34 @@ fn a_permanent_slowdown_is_steady() {
 /// that time (Pollaczek and Khinchine).
 #[test]
 #[ignore = "slow"]
-fn a_link_is_a_queue_with_one_server() {
+fn link_is_single_server_queue() {
     let text = million_reads(indoc! {"
         [site.store]
         at = 'replicas'
         bandwidth = '10Gbit/s'"})
     .replace("popularity.zipf = 1", "size.constant = '1000B'");
-    let found = run(&text);
-    agrees("latency", found.read("latency", "mean"), 2.4e-6, 0.03);
-    agrees("egress", found.site("FRA", "egress", "rate"), 1e9, 0.01);
+    let result = run(&text);
+    assert_agrees("latency", result.read("latency", "mean"), 2.4e-6, 0.03);
+    assert_agrees("egress", result.site("FRA", "egress", "rate"), 1e9, 0.01);
 }
 
 #[test]
 #[ignore = "slow"]
-fn executions_and_recordings_see_the_same_waits() {
+fn waits_match_across_execution_modes_and_recording() {
     let text = with_servers(20, "15us", "").replace("sample = 100_000", "sample = 20_000");
     let case = &load(&text).cases[0];
 
-    let general = run_trial(case, 0, Execution::General, 1, &|_| true).unwrap();
-    let direct = run_trial(case, 0, Execution::Direct, 2, &|_| true).unwrap();
+    let sequential = run_trial(case, 0, Execution::Sequential, 1, &|_| true).unwrap();
+    let partitioned = run_trial(case, 0, Execution::Partitioned, 2, &|_| true).unwrap();
     let (recorded, _history) = record_trial(case, 0).unwrap();
 
-    assert!(general.stations[0].bins.iter().any(|bin| bin.queued > 0));
-    assert!(direct.to_bytes() == general.to_bytes());
-    assert!(recorded.to_bytes() == general.to_bytes());
+    assert!(sequential.stations[0].bins.iter().any(|bin| bin.queued > 0));
+    assert!(partitioned.to_bytes() == sequential.to_bytes());
+    assert!(recorded.to_bytes() == sequential.to_bytes());
 }
 
 /// 3,000 reads and 200 writes a second at one replica, sampled with these further settings.
-fn unknown_queue(settings: &[&str]) -> Option<UnknownQueue> {
+fn unmodeled_queue(settings: &[&str]) -> Option<UnmodeledQueue> {
     let text = indoc! {"
         trials = 2
         duration = '10min'
@@ -166,11 +171,11 @@ fn unknown_queue(settings: &[&str]) -> Option<UnknownQueue> {
         namespace.kv = { keys.count = 100_000, replicas = ['FRA'] }
         client.users = { at = 'FRA', namespace = 'kv', reads = '3000/s', writes = '200/s' }
         site.store = { at = 'replicas', concurrency = 4, service = { read = '0.7ms', write = '0.7ms' } }"};
-    let settings: Vec<String> = settings.iter().map(|&it| it.to_owned()).collect();
+    let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
 
     let case = &load_with(text, &settings).cases[0];
     assert!(case.sample.is_some());
-    let trial = run_trial(case, 0, Execution::Direct, 1, &|_| true).unwrap();
+    let trial = run_trial(case, 0, Execution::Partitioned, 1, &|_| true).unwrap();
     trial.unknown_queue
 }
 
@@ -185,46 +190,46 @@ const FLOW: &str = "client.jobs={ at = 'FRA', arrivals.poisson = '9/s', \
                     steps = [{ write = 'kv' }, { read = 'kv' }] }";
 const RETRIES: &str = "client.users.retries.retries=3";
 const SHORT_QUEUE: &str = "site.store.queue=9";
-const AMPLE: &str = "site.store.concurrency=40";
+const AMPLE_SERVERS: &str = "site.store.concurrency=40";
 
 #[test]
 #[ignore = "slow"]
 fn busy_queues_need_independent_arrivals() {
-    let refused: [(&[&str], &str, Reach); 5] = [
-        (&[HEDGES], "with hedged reads", Reach::Traffic),
+    let unmodeled_cases: [(&[&str], &str, QueueImpact); 5] = [
+        (&[HEDGES], "with hedged reads", QueueImpact::Traffic),
         (
             &[RETRIES, SHORT_QUEUE],
             "with a short queue and quick retries",
-            Reach::Traffic,
+            QueueImpact::Traffic,
         ),
-        (&[FLOW], "with flows", Reach::Timing),
+        (&[FLOW], "with flows", QueueImpact::Timing),
         (
             &[TWO_REPLICAS, PULLS],
             "with batches, purges or joint expiries",
-            Reach::Timing,
+            QueueImpact::Timing,
         ),
         (
             &[HEDGES, "site.store.concurrency=1"],
             "with hedged reads",
-            Reach::Overload,
+            QueueImpact::Overload,
         ),
     ];
-    for (settings, reason, reach) in refused {
-        let queue = unknown_queue(settings).unwrap_or_else(|| panic!("{settings:?} is allowed"));
-        assert_eq!((&*queue.reason, queue.reach), (reason, reach));
+    for (settings, reason, impact) in unmodeled_cases {
+        let queue = unmodeled_queue(settings).unwrap_or_else(|| panic!("{settings:?} is allowed"));
+        assert_eq!((&*queue.reason, queue.reach), (reason, impact));
     }
 
     for setting in [RETRIES, SHORT_QUEUE, PEAK, FAULT, SLOWDOWN] {
-        assert_eq!(unknown_queue(&[TWO_REPLICAS, QUORUM, setting]), None);
+        assert_eq!(unmodeled_queue(&[TWO_REPLICAS, QUORUM, setting]), None);
     }
 }
 
 /// With 0.35 ms per request, the replicas are 77% busy, or 112% if every read is hedged.
 #[test]
 #[ignore = "slow"]
-fn hedges_must_fit_into_the_spare_capacity() {
+fn hedges_must_fit_spare_capacity() {
     for (mean, risks_storm) in [("0.25ms", false), ("0.35ms", true)] {
-        let queue = unknown_queue(&[
+        let queue = unmodeled_queue(&[
             "namespace.kv.replicas={ FRA = 3 }",
             "namespace.kv.replication.quorum={ reads_to = 'random', hedge.quantile = 0.99 }",
             "site.store.concurrency=1",
@@ -238,18 +243,27 @@ fn hedges_must_fit_into_the_spare_capacity() {
 /// Each of these once passed a threshold on latency that a full run fails, or the reverse.
 #[test]
 #[ignore = "slow"]
-fn caches_and_links_have_bursts_of_their_own() {
+fn detects_cache_and_link_bursts() {
     let cached = "namespace.kv.cache.edge.ttl='1s'";
     let polled = "namespace.kv.cache.edge.refresh_every='1s'";
-    assert_eq!(unknown_queue(&[cached]), None);
-    assert!(unknown_queue(&["namespace.kv.keys.count=1000", AMPLE, cached, polled]).is_some());
+    assert_eq!(unmodeled_queue(&[cached]), None);
+    assert!(
+        unmodeled_queue(&[
+            "namespace.kv.keys.count=1000",
+            AMPLE_SERVERS,
+            cached,
+            polled
+        ])
+        .is_some()
+    );
 
     let purged = "namespace.kv.cache.local={ ttl = '1s', sub_caches = 20, purge.batch = '1s' }";
-    let batched = unknown_queue(&["namespace.kv.keys.popularity.zipf=1", cached, purged]).unwrap();
+    let batched =
+        unmodeled_queue(&["namespace.kv.keys.popularity.zipf=1", cached, purged]).unwrap();
     assert_eq!(batched.reason, "with batches, purges or joint expiries");
 
     let large_writes = [
-        AMPLE,
+        AMPLE_SERVERS,
         "namespace.kv.replicas=['IAD', 'FRA', 'SIN', 'NRT']",
         QUORUM,
         "namespace.kv.keys.size='1MB'",
@@ -257,30 +271,30 @@ fn caches_and_links_have_bursts_of_their_own() {
         "client.users={ reads = '0/s', writes = '5/s' }",
         "duration='10h'",
     ];
-    let link = unknown_queue(&large_writes).unwrap();
+    let link = unmodeled_queue(&large_writes).unwrap();
     assert_eq!(link.reason, "with writes that go to several replicas");
 }
 
 /// A quota rejects all that exceeds its limit, but only after its first burst.
 #[test]
 #[ignore = "slow"]
-fn a_run_outlasts_the_first_burst_of_a_quota() {
+fn run_outlasts_quota_burst_allowance() {
     let text = indoc! {"
         trials = 6
         namespace.kv = { keys.count = 1000, replicas = ['IAD'], quota.reads = '4000/s' }
         client.users = { at = 'IAD', reads = '5000/s' }"};
-    agrees("failed", run(text).read("error_rate", "rate"), 0.2, 0.05);
+    assert_agrees("failed", run(text).read("error_rate", "rate"), 0.2, 0.05);
 }
 
 /// Each pull brings 1,000 writes at once.
 #[test]
 #[ignore = "slow"]
-fn quiet_queues_need_room_for_bursts() {
-    assert_eq!(unknown_queue(&[AMPLE, HEDGES, PEAK, FLOW]), None);
+fn quiet_queues_need_burst_headroom() {
+    assert_eq!(unmodeled_queue(&[AMPLE_SERVERS, HEDGES, PEAK, FLOW]), None);
 
-    assert!(unknown_queue(&[AMPLE, TWO_REPLICAS, PULLS]).is_some());
+    assert!(unmodeled_queue(&[AMPLE_SERVERS, TWO_REPLICAS, PULLS]).is_some());
     assert_eq!(
-        unknown_queue(&["site.store.concurrency=1100", TWO_REPLICAS, PULLS]),
+        unmodeled_queue(&["site.store.concurrency=1100", TWO_REPLICAS, PULLS]),
         None
     );
 }
@@ -288,16 +302,16 @@ fn quiet_queues_need_room_for_bursts() {
 /// The hottest of 100,000 keys has 1 / H = 8% of the reads, which is 250 a second.
 #[test]
 #[ignore = "slow"]
-fn a_quota_needs_room_for_its_busiest_partition() {
+fn quota_needs_headroom_for_hottest_partition() {
     let skewed = "namespace.kv.keys.popularity.zipf=1";
     let quota = |limit| format!("namespace.kv.quota={{ reads = '{limit}/s', partitions = 1000 }}");
 
-    assert_eq!(unknown_queue(&[&quota(250)]), None);
-    assert_eq!(unknown_queue(&[skewed, &quota(500)]), None);
-    let hot = unknown_queue(&[skewed, &quota(250)]).unwrap();
+    assert_eq!(unmodeled_queue(&[&quota(250)]), None);
+    assert_eq!(unmodeled_queue(&[skewed, &quota(500)]), None);
+    let hot = unmodeled_queue(&[skewed, &quota(250)]).unwrap();
     assert_eq!(
         (&*hot.name, hot.reach),
-        ("the quota of `kv`", Reach::Traffic)
+        ("the quota of `kv`", QueueImpact::Traffic)
     );
 }
 
@@ -305,7 +319,7 @@ fn a_quota_needs_room_for_its_busiest_partition() {
 /// 0.2 × 0.8¹⁰ / (1 − 0.8¹¹) of the requests. A sample once let all retries succeed.
 #[test]
 #[ignore = "slow"]
-fn other_queues_are_simulated_with_all_keys() {
+fn unmodeled_queue_disables_sampling() {
     let text = indoc! {"
         trials = 6
         namespace.kv = { keys.count = 100_000, replicas = ['IAD'] }
@@ -314,7 +328,7 @@ fn other_queues_are_simulated_with_all_keys() {
     assert!(load(text).cases[0].sample.is_none());
 
     let rejected = 0.2 * 0.8_f64.powi(10) / (1.0 - 0.8_f64.powi(11));
-    agrees(
+    assert_agrees(
         "failed",
         run(text).read("error_rate", "rate"),
         rejected,
@@ -323,7 +337,7 @@ fn other_queues_are_simulated_with_all_keys() {
 }
 
 /// 4,000 reads a second through two caches with a TTL of 5 s, whose misses keep the origin busy.
-fn behind_caches(sample: &str) -> Finding {
+fn run_busy_origin(sample: &str) -> CaseResult {
     run(&format!(
         r#"
         seed = 1
@@ -356,9 +370,9 @@ fn behind_caches(sample: &str) -> Finding {
 
 /// Asserts that a metric of a sample lies within twice the joint margin of that of a full run.
 #[track_caller]
-fn assert_alike(what: &str, sampled: Estimate, full: Estimate) {
+fn assert_alike(label: &str, sampled: IntervalEstimate, full: IntervalEstimate) {
     let joint = margin(sampled).hypot(margin(full));
-    let comparison = format!("{what}: {} for {} ± {joint}", sampled.value, full.value);
+    let comparison = format!("{label}: {} for {} ± {joint}", sampled.value, full.value);
     println!("{comparison}");
     assert!(
         (sampled.value - full.value).abs() <= 2.0 * joint,
@@ -368,9 +382,9 @@ fn assert_alike(what: &str, sampled: Estimate, full: Estimate) {
 
 #[test]
 #[ignore = "slow: simulates 4 million operations"]
-fn a_busy_origin_behind_caches_is_as_in_a_full_run() {
-    let sampled = behind_caches("150_000");
-    let full = behind_caches("'off'");
+fn busy_origin_matches_full_run() {
+    let sampled = run_busy_origin("150_000");
+    let full = run_busy_origin("'off'");
 
     for (metric, stat) in [
         ("utilization", "rate"),
@@ -395,7 +409,7 @@ fn a_busy_origin_behind_caches_is_as_in_a_full_run() {
 /// Caches that share an expiry time fetch in small bursts, which the sample's interval must cover.
 #[test]
 #[ignore = "slow"]
-fn joint_expiries_are_as_in_a_full_run() {
+fn synchronized_expiry_matches_full_run() {
     let wait = |sample: &str| {
         let text = formatdoc! {"
             trials = 8

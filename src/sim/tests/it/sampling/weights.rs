@@ -10,7 +10,7 @@ use edgelag_base::Failure;
 use edgelag_model::case::{Case, FlowFailure, MetricName};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{
-    Merge, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
+    Merge, NamespaceCounters, SpreadSample, StaleTimes, TimeToVisibility, TrialResult, WeightSums,
 };
 use edgelag_sim::inspect::run_with_weight;
 use edgelag_sim::oracle::Guarantee;
@@ -19,104 +19,104 @@ use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::lab::{load, rows, trial, try_load};
 
 /// The first trial, if all its keys have this weight; `None` if it takes too long.
-fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
+fn weighted_trial(case: &Case, weight: u64) -> Option<TrialResult> {
     let reports = AtomicU32::new(0);
-    let is_short = |_| reports.fetch_add(1, Ordering::Relaxed) < 20;
-    let mut found = run_with_weight(case, 0, weight, &is_short).ok()?;
+    let within_budget = |_| reports.fetch_add(1, Ordering::Relaxed) < 20;
+    let mut result = run_with_weight(case, 0, weight, &within_budget).ok()?;
 
     // These describe the simulation, not the traffic.
-    found.events = 0;
-    found.fingerprint = 0;
+    result.events = 0;
+    result.fingerprint = 0;
 
     // Observers choose what they look at, and have properties of their own. So do servers and
     // links.
-    found.stations.clear();
-    found.egress.clear();
+    result.stations.clear();
+    result.egress.clear();
 
-    let tallies = found.namespaces.iter_mut().flat_map(|counts| {
-        counts
+    let all_counters = result.namespaces.iter_mut().flat_map(|namespace| {
+        namespace
             .segments
             .iter_mut()
             .flatten()
             .map(Box::as_mut)
-            .chain([&mut counts.total])
+            .chain([&mut namespace.total])
     });
-    for tally in tallies {
-        tally.thresholds = Thresholds::default();
-        tally.spread = SpreadSample::default();
-        tally.followed_weights = WeightSums::default();
-        tally.probe_weights = WeightSums::default();
+    for counters in all_counters {
+        counters.thresholds = TimeToVisibility::default();
+        counters.spread = SpreadSample::default();
+        counters.followed_weights = WeightSums::default();
+        counters.probe_weights = WeightSums::default();
 
-        let locations = tally.locations.iter_mut().flatten().map(Box::as_mut);
-        for location in locations.chain([&mut tally.all]) {
+        let locations = counters.locations.iter_mut().flatten().map(Box::as_mut);
+        for location in locations.chain([&mut counters.all]) {
             location.probes.clear();
             location.stale_times = StaleTimes::default();
         }
-        remove_empty(&mut tally.locations);
+        remove_empty(&mut counters.locations);
     }
-    for counts in &mut found.namespaces {
-        remove_empty(&mut counts.segments);
+    for namespace in &mut result.namespaces {
+        remove_empty(&mut namespace.segments);
     }
 
-    for flow in &mut found.flows {
-        for tally in flow
+    for flow in &mut result.flows {
+        for counters in flow
             .segments
             .iter_mut()
             .flatten()
             .map(Box::as_mut)
             .chain([&mut flow.total])
         {
-            tally.weights = WeightSums::default();
+            counters.weights = WeightSums::default();
         }
     }
 
-    Some(found)
+    Some(result)
 }
 
 /// Removes the tallies that only observers had filled. An empty tally equals its double.
-fn remove_empty<T: Merge + Clone + std::fmt::Debug>(tallies: &mut [Option<Box<T>>]) {
-    for slot in tallies {
-        slot.take_if(|tally| {
-            let mut double = T::clone(tally);
-            double.merge(tally);
-            format!("{double:?}") == format!("{tally:?}")
+fn remove_empty<T: Merge + Clone + std::fmt::Debug>(slots: &mut [Option<Box<T>>]) {
+    for slot in slots {
+        slot.take_if(|counters| {
+            let mut double = T::clone(counters);
+            double.merge(counters);
+            format!("{double:?}") == format!("{counters:?}")
         });
     }
 }
 
 #[track_caller]
-fn assert_same(found: &Observations, expected: &Observations, what: &str) {
-    if found.to_bytes() == expected.to_bytes() {
+fn assert_same(actual: &TrialResult, expected: &TrialResult, label: &str) {
+    if actual.to_bytes() == expected.to_bytes() {
         return;
     }
 
-    let found = format!("{found:#?}");
+    let actual = format!("{actual:#?}");
     let expected = format!("{expected:#?}");
-    let differing: Vec<_> = found
+    let diffs: Vec<_> = actual
         .lines()
         .zip(expected.lines())
-        .filter(|(one, other)| one != other)
+        .filter(|(left, right)| left != right)
         .take(5)
         .collect();
-    panic!("{what}: {differing:#?}");
+    panic!("{label}: {diffs:#?}");
 }
 
 /// Compares the weights 3 and 0 with the weight 1. Adds the rare counts that it finds to `seen`.
-fn assert_weights_repeat_counts(case: &Case, seen: &mut BTreeSet<&'static str>) {
-    let runs = [1, 3, 0].map(|weight| with_weight(case, weight));
+fn assert_counts_scale_with_weight(case: &Case, seen: &mut BTreeSet<&'static str>) {
+    let runs = [1, 3, 0].map(|weight| weighted_trial(case, weight));
     let [Some(once), Some(thrice), Some(never)] = runs else {
         return;
     };
 
     let mut merged = once.clone();
-    merged.add_part(&once);
-    merged.add_part(&once);
+    merged.merge_partition(&once);
+    merged.merge_partition(&once);
     assert_same(&thrice, &merged, "weight 3");
 
-    merged.add_part(&never);
+    merged.merge_partition(&never);
     assert_same(&thrice, &merged, "weight 0");
-    for tally in &never.namespaces {
-        assert_no_maximum(tally);
+    for counters in &never.namespaces {
+        assert_no_maxima(counters);
     }
 
     for (name, occurs) in rare_counts(&once) {
@@ -127,15 +127,15 @@ fn assert_weights_repeat_counts(case: &Case, seen: &mut BTreeSet<&'static str>) 
 }
 
 /// A sum does not show these.
-fn assert_no_maximum(tally: &NamespaceTally) {
+fn assert_no_maxima(counters: &NamespaceCounters) {
     for kind in OpKind::ALL {
-        assert_eq!(tally.all.op(kind).latency.max(), None);
-        assert_eq!(tally.all.op(kind).checked.max_overdue, 0);
+        assert_eq!(counters.all.op(kind).latency.max(), None);
+        assert_eq!(counters.all.op(kind).checked.max_overdue, 0);
     }
-    assert_eq!(tally.all.max_versions_behind(), 0);
-    assert_eq!(tally.siblings.map(|siblings| siblings.most), [0, 0]);
+    assert_eq!(counters.all.max_versions_behind(), 0);
+    assert_eq!(counters.siblings.map(|siblings| siblings.most), [0, 0]);
 
-    if let Some(health) = &tally.health {
+    if let Some(health) = &counters.health {
         assert!(
             health
                 .reads
@@ -147,7 +147,7 @@ fn assert_no_maximum(tally: &NamespaceTally) {
 }
 
 /// Counts that few scenarios have, and whether this trial has them.
-fn rare_counts(trial: &Observations) -> [(&'static str, bool); 15] {
+fn rare_counts(trial: &TrialResult) -> [(&'static str, bool); 15] {
     let kv = &trial.namespaces[0];
     let reads = kv.all.op(OpKind::Read);
     let mut bounded = kv.bounded_caches.iter().flatten();
@@ -202,7 +202,7 @@ const ISOLATED_WRITES: &str = r#"
 /// Catches a metric that is declared but never counted or reported. It also keeps the next test
 /// honest, because a count of zero is right with any weight.
 #[test]
-fn every_metric_has_a_nonzero_row() {
+fn every_metric_has_nonzero_row() {
     let mut missing: BTreeSet<MetricName> = MetricName::ALL.iter().copied().collect();
     for row in [ALL_METRICS, ISOLATED_WRITES].into_iter().flat_map(rows) {
         if row.estimate.value > 0.0 {
@@ -216,11 +216,11 @@ fn every_metric_has_a_nonzero_row() {
     );
 }
 
-/// The quick version of [`a_weight_repeats_every_count`].
+/// The quick version of [`weight_scales_every_count`].
 #[test]
-fn a_weight_repeats_the_counts_of_all_metrics() {
+fn weight_scales_all_metrics() {
     let mut seen = BTreeSet::new();
-    assert_weights_repeat_counts(&load(ALL_METRICS).cases[0], &mut seen);
+    assert_counts_scale_with_weight(&load(ALL_METRICS).cases[0], &mut seen);
     assert!(!seen.is_empty(), "the trial was too long to compare");
 }
 
@@ -232,21 +232,21 @@ fn all_settings() -> Scenarios {
 /// equal trials, and one with the weight 0 has none. Any count that ignores its weight breaks this.
 #[test]
 #[ignore = "slow"]
-fn a_weight_repeats_every_count() {
+fn weight_scales_every_count() {
     let mut seen = BTreeSet::new();
     all_settings().check(60, |sample| {
-        assert_weights_repeat_counts(sample.case(), &mut seen);
+        assert_counts_scale_with_weight(sample.case(), &mut seen);
     });
 }
 
-/// As [`a_weight_repeats_every_count`], with enough scenarios for all that is rare.
+/// As [`weight_scales_every_count`], with enough scenarios for all that is rare.
 #[test]
 #[ignore = "slow"]
-fn before_release_a_weight_repeats_rare_counts() {
+fn before_release_weight_scales_rare_counts() {
     let mut seen = BTreeSet::new();
     let mut names = Vec::new();
     all_settings().check(1_000, |sample| {
-        assert_weights_repeat_counts(sample.case(), &mut seen);
+        assert_counts_scale_with_weight(sample.case(), &mut seen);
         if names.is_empty() {
             names.extend(rare_counts(&sample.trial()).map(|(name, _)| name));
         }
@@ -279,23 +279,24 @@ const HOT_KEY: &str = r#"
 /// Within four standard errors of a Poisson count from which 2,000 arrivals were simulated. The
 /// samples here have more.
 #[track_caller]
-fn assert_near(what: &str, found: u64, expected: f64) {
-    let off = found as f64 / expected - 1.0;
+fn assert_near(label: &str, actual: u64, expected: f64) {
+    let relative_error = actual as f64 / expected - 1.0;
     assert!(
-        off.abs() < 4.0 / 2_000_f64.sqrt(),
-        "{what}: {found} for {expected}"
+        relative_error.abs() < 4.0 / 2_000_f64.sqrt(),
+        "{label}: {actual} for {expected}"
     );
 }
 
 /// Without a cache, each of the 6 million reads is one request to the replicas, and one value.
 #[test]
-fn a_thinned_read_without_a_cache_stands_for_as_many_requests() {
+fn thinned_read_weights_origin_requests() {
     let scenario = load(HOT_KEY);
-    for execution in [Execution::General, Execution::Direct] {
-        let found = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it is small");
-        assert!(found.events < 500_000, "{} events", found.events);
+    for execution in [Execution::Sequential, Execution::Partitioned] {
+        let result =
+            run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it is small");
+        assert!(result.events < 500_000, "{} events", result.events);
 
-        let all = &found.namespaces[0].all;
+        let all = &result.namespaces[0].all;
         let reads = all.op(OpKind::Read).started();
         assert_near("reads", reads, 6e6);
         assert_eq!(all.origin_requests, reads);
@@ -307,15 +308,15 @@ fn a_thinned_read_without_a_cache_stands_for_as_many_requests() {
 /// If the store always fails, each of the 6 million reads is retried twice, and sends three
 /// requests.
 #[test]
-fn the_retries_of_a_thinned_read_have_its_weight() {
-    let found = trial(&formatdoc! {"
+fn retries_inherit_thinned_read_weight() {
+    let result = trial(&formatdoc! {"
         {HOT_KEY}retries = {{ retries = 2, backoff = '10ms' }}
         [fault.errors]
         what.store-errors.namespaces = ['kv']
         start = '0s'
         for = '60s'
     "});
-    let all = &found.namespaces[0].all;
+    let all = &result.namespaces[0].all;
     let reads = all.op(OpKind::Read);
 
     // The fault ends with the trial, and so do the failures of the last 0.1 s.
@@ -347,18 +348,18 @@ const STEADY: &str = r#"
 "#;
 
 #[track_caller]
-fn assert_sixtieths(what: &str, slices: &[u64], total: u64) {
-    assert!(total > 0, "{what}");
-    assert_eq!(slices.iter().sum::<u64>(), total, "{what}");
+fn assert_evenly_spread(label: &str, slices: &[u64], total: u64) {
+    assert!(total > 0, "{label}");
+    assert_eq!(slices.iter().sum::<u64>(), total, "{label}");
     for count in slices {
-        assert!(count.abs_diff(total / 60) <= 1, "{what}");
+        assert!(count.abs_diff(total / 60) <= 1, "{label}");
     }
 }
 
 /// Each slice of steady traffic has a sixtieth of all counts, and the shares and percentiles of the
 /// whole. Without a warm-up, the slices add up to the totals.
 #[test]
-fn a_window_is_spread_over_the_slices_of_its_period() {
+fn window_spreads_evenly_over_period() {
     let scenario = load(STEADY);
     let sample = scenario.cases[0].sample.as_ref().expect("it is sampled");
     let periods = &sample.periods;
@@ -368,29 +369,41 @@ fn a_window_is_spread_over_the_slices_of_its_period() {
     let reads = kv.all.op(OpKind::Read);
 
     let locations = kv.locations.iter().flatten().map(Box::as_ref);
-    for tally in locations.chain([&kv.all]) {
-        let checked = tally.op(OpKind::Read).checked;
-        let slices: [_; 60] = tally.timeline.clone().try_into().unwrap();
-        assert_sixtieths("reads", &slices.map(|it| it.stale.of), checked.reads);
-        assert_sixtieths("stale", &slices.map(|it| it.stale.hits), checked.stale);
-        assert_sixtieths("hits", &slices.map(|it| it.cached.hits), tally.cache_hits);
+    for counters in locations.chain([&kv.all]) {
+        let checked = counters.op(OpKind::Read).checked;
+        let slices: [_; 60] = counters.timeline.clone().try_into().unwrap();
+        assert_evenly_spread("reads", &slices.map(|slice| slice.stale.of), checked.reads);
+        assert_evenly_spread(
+            "stale",
+            &slices.map(|slice| slice.stale.hits),
+            checked.stale,
+        );
+        assert_evenly_spread(
+            "hits",
+            &slices.map(|slice| slice.cached.hits),
+            counters.cache_hits,
+        );
     }
 
-    let writes: Vec<u64> = kv.timeline.iter().map(|it| it.counts.writes).collect();
-    assert_sixtieths("writes", &writes, kv.all.op(OpKind::Write).started());
+    let writes: Vec<u64> = kv
+        .timeline
+        .iter()
+        .map(|slice| slice.counts.writes)
+        .collect();
+    assert_evenly_spread("writes", &writes, kv.all.op(OpKind::Write).started());
 
     // The histograms of slices resolve 1%.
     let p99 = reads.latency.quantile(0.99).expect("there are reads");
-    let mut waited = 0;
+    let mut total_latency = 0;
     for (slice, reads) in kv.timeline.iter().zip(&kv.all.timeline) {
         let latency = &slice.counts.latency;
         assert_eq!(latency.count(), reads.stale.of);
-        let p99_of_slice = latency.quantile(0.99).expect("there are reads");
-        assert!(p99_of_slice.abs_diff(p99) <= p99 / 100);
-        waited += latency.sum();
+        let slice_p99 = latency.quantile(0.99).expect("there are reads");
+        assert!(slice_p99.abs_diff(p99) <= p99 / 100);
+        total_latency += latency.sum();
     }
 
-    assert_eq!(waited, reads.latency.sum());
+    assert_eq!(total_latency, reads.latency.sum());
 }
 
 /// [`HOT_KEY`] with 10,000 million reads a second.
@@ -402,24 +415,24 @@ fn huge_traffic(duration: &str) -> String {
 
 /// 10,000 million reads a second for a day are 8.64e14. A journal accepts such counts.
 #[test]
-fn counts_hold_a_thousand_million_million_operations() {
+fn counters_hold_quadrillion_operations() {
     let text = huge_traffic("24h");
-    let found = trial(&text);
+    let result = trial(&text);
 
     assert_near(
         "reads",
-        found.namespaces[0].all.op(OpKind::Read).started(),
+        result.namespaces[0].all.op(OpKind::Read).started(),
         8.64e14,
     );
-    assert!(found.is_compatible_with(&found, 0));
+    assert!(result.is_compatible_with(&result, 0));
 }
 
 /// A peak leaves no time out, so the plan would let a read stand for 2e12, which exceeds 32 bits.
 /// Each read keeps a server busy for 1 ns.
 #[test]
-fn servers_get_the_whole_weight_of_the_heaviest_read() {
+fn server_load_survives_huge_weights() {
     let huge = huge_traffic("24h").replace("20_000", "1_000");
-    let found = trial(&formatdoc! {"
+    let result = trial(&formatdoc! {"
         {huge}[peak.all]
         start = '1s'
         for = '23h'
@@ -430,24 +443,24 @@ fn servers_get_the_whole_weight_of_the_heaviest_read() {
         service.read.constant = '1ns'
     "});
 
-    let reads = found.namespaces[0].all.op(OpKind::Read).started();
-    let busy: u128 = found.stations.iter().map(|site| site.busy).sum();
+    let reads = result.namespaces[0].all.op(OpKind::Read).started();
+    let busy: u128 = result.stations.iter().map(|site| site.busy).sum();
     assert_near("busy nanoseconds", busy as u64, reads as f64);
 }
 
-fn refusal_of(text: &str) -> String {
+fn load_error(text: &str) -> String {
     try_load(text, "").expect_err("it is too much")
 }
 
 #[test]
-fn more_operations_than_counts_hold_are_refused() {
-    let long = refusal_of(&huge_traffic("48h"));
+fn rejects_operation_counts_that_overflow() {
+    let long = load_error(&huge_traffic("48h"));
     assert!(
         long.contains("a trial would represent 1.7e15 operations; at most 1e15 can be counted"),
         "{long}"
     );
 
-    let many = refusal_of(&huge_traffic("24h").replace("trials = 1", "trials = 2_000"));
+    let many = load_error(&huge_traffic("24h").replace("trials = 1", "trials = 2_000"));
     assert!(
         many.contains(
             "the trials of a case would represent 1.7e18 operations; at most 1e18 can be counted"

@@ -1,8 +1,8 @@
 //! Setups from public reports about real deployments. Each test derives the value that it expects.
 
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab;
-use edgelag_test_support::lab::{Finding, agrees_within, rows, run, try_load};
+use edgelag_test_support::lab::{CaseResult, agrees_within, rows, run, try_load};
 
 /// Five locations 1 ms apart. `rest` continues the table of the namespace.
 fn scenario(duration: &str, rest: &str) -> String {
@@ -13,13 +13,13 @@ fn scenario(duration: &str, rest: &str) -> String {
     )
 }
 
-fn stale_rate(found: &Finding) -> Estimate {
-    found.read("stale_rate", "rate")
+fn stale_rate(result: &CaseResult) -> IntervalEstimate {
+    result.read("stale_rate", "rate")
 }
 
 /// The first overall value of a metric.
 #[track_caller]
-fn value(text: &str, metric: &str) -> Estimate {
+fn measure(text: &str, metric: &str) -> IntervalEstimate {
     let rows = rows(text);
     let row = rows
         .iter()
@@ -28,20 +28,20 @@ fn value(text: &str, metric: &str) -> Estimate {
 }
 
 #[track_caller]
-fn assert_close(found: Estimate, expected: f64) {
-    agrees_within(0.1, "value", found, expected, 0.01 * expected);
+fn assert_close(actual: IntervalEstimate, expected: f64) {
+    agrees_within(0.1, "value", actual, expected, 0.01 * expected);
 }
 
 /// A key is written once a second, and `c` needs 0.5 s to store that: 1 − e^(−0.5) are stale.
 #[test]
-fn a_follower_with_a_slow_disk_is_stale() {
+fn slow_follower_disk_causes_stale_reads() {
     for options in [
         "",
         "learners = ['c']",
         "replay_lag = '1ms'",
         "commit_notice = '100ms'",
     ] {
-        let found = run(&scenario(
+        let result = run(&scenario(
             "100s",
             &format!(
                 "keys = 10
@@ -54,13 +54,13 @@ fn a_follower_with_a_slow_disk_is_stale() {
                  readers = {{ at = 'c', reads = '50/s' }}"
             ),
         ));
-        assert_close(stale_rate(&found), 0.395);
+        assert_close(stale_rate(&result), 0.395);
     }
 }
 
 /// Each of 50 writes a second takes 8 ms, exactly once: also by gossip, and after an outage.
 #[test]
-fn a_replica_bears_the_load_of_all_writes() {
+fn replica_load_counts_each_write_once() {
     let outage = "[fault]\nf = { what.replica-down.at = 'd', start = '5s', for = '10s' }";
     for (policy, fault) in [
         ("consensus.learners = ['d']", ""),
@@ -86,14 +86,14 @@ fn a_replica_bears_the_load_of_all_writes() {
             .iter()
             .map(|trial| (trial.stations[0].busy as f64 / 1e9, 40))
             .collect();
-        assert_close(edgelag_stats::sampled_ratio(&busy).unwrap().estimate, 0.4);
+        assert_close(edgelag_stats::estimate_ratio(&busy).unwrap().estimate, 0.4);
     }
 }
 
 /// A key is written every 100 s and lags by 30 s, so 1 − e^(−0.3) = 26% are stale while the link
 /// works. Each failure adds little more than a second.
 #[test]
-fn a_flapping_link_makes_no_replica_fresher() {
+fn flapping_link_does_not_reduce_staleness() {
     for policy in [
         "primary-backup = { fan_out = 'log', lag = '30s' }",
         "primary-backup = { lag.uniform = { min = '29s', max = '31s' } }",
@@ -101,7 +101,7 @@ fn a_flapping_link_makes_no_replica_fresher() {
         "multi-primary.lag = '30s'",
         "consensus = { reads = 'local', per_replica.c.lag = '30s' }",
     ] {
-        let found = run(&scenario(
+        let result = run(&scenario(
             "300s",
             &format!(
                 "keys = 300
@@ -114,13 +114,13 @@ fn a_flapping_link_makes_no_replica_fresher() {
                  readers = {{ at = 'c', reads = '10/s' }}"
             ),
         ));
-        agrees_within(0.1, policy, stale_rate(&found), 0.262, 0.005);
+        agrees_within(0.1, policy, stale_rate(&result), 0.262, 0.005);
     }
 }
 
 /// A failover at 60 s loses the writes of the last 30 s, of 100 s in all.
 #[test]
-fn a_catch_up_rescues_no_lagging_write() {
+fn catch_up_does_not_rescue_lagging_writes() {
     let text = scenario(
         "100s",
         "keys = 100_000
@@ -132,16 +132,16 @@ fn a_catch_up_rescues_no_lagging_write() {
          [client]
          app = { at = 'app', writes = '10/s' }",
     );
-    assert_close(value(&text, "lost_writes"), 0.3);
+    assert_close(measure(&text, "lost_writes"), 0.3);
 }
 
 /// From 30 s on, `b` stores 12.5 writes a second and gets 10, so its backlog of 200 is down to 75
 /// when the primary fails at 80 s. It stores 25 more until its promotion. A restart costs no
 /// progress.
 #[test]
-fn a_catch_up_keeps_what_it_has_stored() {
+fn catch_up_progress_survives_restart() {
     let restart = "restart = { what.replica-down.at = 'b', start = '40s', for = '10ms' }";
-    for more in ["", restart] {
+    for extra_fault in ["", restart] {
         let text = scenario(
             "100s",
             &format!(
@@ -153,22 +153,22 @@ fn a_catch_up_keeps_what_it_has_stored() {
                  [fault]
                  outage = {{ what.replica-down.at = 'b', start = '10s', for = '20s' }}
                  crash = {{ what.replica-down.at = 'a', start = '80s' }}
-                 {more}
+                 {extra_fault}
                  [client]
                  app = {{ at = 'app', arrivals.every = '100ms', mix.write = 1 }}"
             ),
         );
-        agrees_within(0.1, more, value(&text, "lost_writes"), 0.05, 0.002);
+        agrees_within(0.1, extra_fault, measure(&text, "lost_writes"), 0.05, 0.002);
     }
 }
 
 /// The empty stand-in responds first to a third of the reads. With R = 2, a home replica has the
 /// value, and with few keys, read repair soon fills the stand-in.
 #[test]
-fn a_stand_in_starts_empty() {
+fn fallback_replica_starts_empty() {
     for conflicts in ["arrival", "siblings"] {
         let not_found = |keys: u32, r: u16| {
-            value(
+            measure(
                 &scenario(
                     "50s",
                     &format!(
@@ -197,14 +197,14 @@ fn a_stand_in_starts_empty() {
 /// A new leader is ready within 5 s, but clients learn of it after 30 s. Only the requests of the
 /// last second can wait that long, and a partition loses even those.
 #[test]
-fn clients_switch_after_the_detection_time() {
+fn clients_switch_after_detection_time() {
     for policy in ["primary-backup.promote_after = '5s'", "consensus = {}"] {
         for (fault, at, seconds) in [
             ("replica-down", "app", 29.0),
             ("replica-down", "b", 29.0),
             ("partition", "app", 30.0),
         ] {
-            let found = run(&scenario(
+            let result = run(&scenario(
                 "100s",
                 &format!(
                     "keys = 1000
@@ -217,7 +217,7 @@ fn clients_switch_after_the_detection_time() {
                      app = {{ at = '{at}', arrivals.every = '200ms', mix.write = 1 }}"
                 ),
             ));
-            assert_close(found.write("error_rate", "rate"), seconds / 100.0);
+            assert_close(result.write("error_rate", "rate"), seconds / 100.0);
         }
     }
 }
@@ -225,7 +225,7 @@ fn clients_switch_after_the_detection_time() {
 /// The old primary takes writes for the 20 s of the partition and 10 s more. If it is fenced after
 /// 5 s, it stays so, and only 75 s of writes commit.
 #[test]
-fn a_split_brain_outlasts_its_partition_by_the_detection_time() {
+fn split_brain_outlasts_partition_by_detection_time() {
     for (fence, lost) in [("", 0.3), ("fence_after = '5s'", 5.0 / 75.0)] {
         let text = scenario(
             "100s",
@@ -240,14 +240,14 @@ fn a_split_brain_outlasts_its_partition_by_the_detection_time() {
                  app = {{ at = 'a', arrivals.every = '100ms', mix.write = 1 }}"
             ),
         );
-        assert_close(value(&text, "lost_writes"), lost);
+        assert_close(measure(&text, "lost_writes"), lost);
     }
 }
 
 /// Five idle minutes save 1,800 writes, which cover 8.053/s for five more. In the long run, a quota
 /// rejects the excess, 1 − 6/8.053, whatever its period.
 #[test]
-fn a_quota_saves_one_period_of_capacity() {
+fn quota_banks_one_period_of_capacity() {
     let errors = |limit: &str, arrivals: &str| {
         run(&scenario(
             "10min",
@@ -271,9 +271,9 @@ fn a_quota_saves_one_period_of_capacity() {
 
 /// A full bucket would last for days or months.
 #[test]
-fn a_quota_just_below_the_load_throttles_the_excess() {
+fn quota_just_below_load_throttles_excess() {
     for (quota, excess) in [("7150/h", 50.0 / 7200.0), ("4665600/month", 0.1)] {
-        let found = run(&scenario(
+        let result = run(&scenario(
             "30min",
             &format!(
                 "keys = 1
@@ -283,17 +283,17 @@ fn a_quota_just_below_the_load_throttles_the_excess() {
                  app = {{ at = 'a', arrivals.every = '500ms' }}"
             ),
         ));
-        assert_close(found.read("error_rate", "rate"), excess);
+        assert_close(result.read("error_rate", "rate"), excess);
     }
 }
 
 /// With `b` down, a witness completes the majority for a write, but an arbiter only that for a
 /// leader.
 #[test]
-fn an_arbiter_votes_but_acknowledges_no_write() {
+fn arbiter_votes_but_does_not_ack_writes() {
     for (role, errors) in [("witnesses", 0.0), ("arbiters", 1.0)] {
         for down in ["a", "b"] {
-            let found = run(&scenario(
+            let result = run(&scenario(
                 "20s",
                 &format!(
                     "keys = 10
@@ -305,8 +305,8 @@ fn an_arbiter_votes_but_acknowledges_no_write() {
                      app = {{ at = 'c', reads = '5/s', writes = '5/s' }}"
                 ),
             ));
-            assert_eq!(found.write("error_rate", "rate").value, errors);
-            assert_eq!(found.read("error_rate", "rate").value, 0.0);
+            assert_eq!(result.write("error_rate", "rate").value, errors);
+            assert_eq!(result.read("error_rate", "rate").value, 0.0);
         }
     }
 }
@@ -329,30 +329,30 @@ fn jobs(policy: &str, read: &str) -> String {
 /// The lag exceeds 10 ms and a wait of 50 to 200 ms with a probability of
 /// e^(−1/6) × 60 × (e^(−50/60) − e^(−200/60)) / 150 = 13.5%.
 #[test]
-fn a_read_falls_back_to_the_primary() {
+fn read_falls_back_to_primary() {
     let text = jobs(
         "primary-backup.lag.exponential.mean = '60ms'",
         "after = '10.5ms', fallback = 'primary', \
          retries = { retries = 1, backoff = '125ms', jitter = '60%' }",
     );
-    assert_close(value(&text, "flow_fallbacks"), 0.135);
-    assert_eq!(value(&text, "flow_failures").value, 0.0);
+    assert_close(measure(&text, "flow_fallbacks"), 0.135);
+    assert_eq!(measure(&text, "flow_failures").value, 0.0);
 }
 
 /// A write goes to one of two replicas, and their majority is both.
 #[test]
-fn a_read_falls_back_to_a_quorum() {
+fn read_falls_back_to_quorum() {
     let policy = "quorum = { r = 1, w = 1, writes_to = 'random', reads_to = 'nearest' }";
     let text = format!("start = 'cold'\n{}", jobs(policy, "fallback = 'quorum'"));
-    assert_close(value(&text, "flow_fallbacks"), 0.5);
-    assert_eq!(value(&text, "flow_failures").value, 0.0);
+    assert_close(measure(&text, "flow_fallbacks"), 0.5);
+    assert_eq!(measure(&text, "flow_failures").value, 0.0);
 
     let error = try_load(&jobs(policy, "fallback = 'primary'"), "").unwrap_err();
     assert!(error.contains("does not support this read"), "{error}");
 }
 
 #[test]
-fn default_reads_can_be_stale_in_the_region_of_the_leader() {
+fn default_reads_can_be_stale_in_leader_region() {
     for (system, region) in [
         (
             "'dynamodb-mrsc'\nreplication.consensus.reads = 'local'",
@@ -360,7 +360,7 @@ fn default_reads_can_be_stale_in_the_region_of_the_leader() {
         ),
         ("'cosmos-session'", "azure:eastus"),
     ] {
-        let found = run(&format!(
+        let result = run(&format!(
             "trials = 4
              duration = '30s'
              client.app = {{ at = '{region}', reads = '200/s', writes = '20/s' }}
@@ -368,14 +368,14 @@ fn default_reads_can_be_stale_in_the_region_of_the_leader() {
              keys = 1
              system = {system}"
         ));
-        assert!(stale_rate(&found).value > 0.0, "{system}");
+        assert!(stale_rate(&result).value > 0.0, "{system}");
     }
 }
 
 /// A file is requested 2 s before it arrives, and again after 1, 3 and 7 s. That helps only if no
 /// tier keeps the 404 for so long. Other versions of the file have other names, and change nothing.
 #[test]
-fn a_versioned_name_gets_a_cached_not_found() {
+fn versioned_name_hits_negative_cache() {
     for keys in ["{ count = 1_000_000, existing = 0 }", "1"] {
         for (cache, failures) in [
             ("edge.ttl = '60s'", 1.0),
@@ -400,12 +400,12 @@ fn a_versioned_name_gets_a_cached_not_found() {
                 ),
             );
             assert_eq!(
-                value(&text, "flow_failures").value,
+                measure(&text, "flow_failures").value,
                 failures,
                 "{keys} {cache}"
             );
             assert!(
-                value(&text, "not_found").value >= failures,
+                measure(&text, "not_found").value >= failures,
                 "{keys} {cache}"
             );
         }
@@ -426,16 +426,16 @@ fn cache_memory_counts_live_entries() {
                  app = {{ at = 'a', reads = '2000/h' }}"
             ),
         );
-        assert_close(value(&text, "cache_bytes"), bytes);
+        assert_close(measure(&text, "cache_bytes"), bytes);
     }
 }
 
 /// A key with r reads per second is written once in 60 s + 1/r. Hot keys must not expire together,
 /// which a trial of half an expiry would show.
 #[test]
-fn a_store_as_a_cache_is_written_after_each_miss() {
+fn cache_aside_writes_after_each_miss() {
     for (keys, reads, duration) in [(1_000.0, 10.0, "300s"), (200.0, 100.0, "30s")] {
-        let found = run(&scenario(
+        let result = run(&scenario(
             duration,
             &format!(
                 "keys = {keys}
@@ -448,7 +448,7 @@ fn a_store_as_a_cache_is_written_after_each_miss() {
         agrees_within(
             0.15,
             "writes",
-            found.write("throughput", "rate"),
+            result.write("throughput", "rate"),
             writes,
             0.0,
         );
@@ -458,7 +458,7 @@ fn a_store_as_a_cache_is_written_after_each_miss() {
 /// A key that is used every 50 s has a value for 60 of 110 s if misses write it, and with a
 /// probability of 1 − e^(−60/50) if each use does.
 #[test]
-fn values_that_expire_take_up_storage() {
+fn expiring_values_consume_storage() {
     let text = |client: &str| {
         scenario(
             "10s",
@@ -472,9 +472,9 @@ fn values_that_expire_take_up_storage() {
         )
     };
     let on_miss = "reads = '20/s', write_on_miss = '60s'";
-    assert_close(value(&text(on_miss), "cost"), 545.0);
+    assert_close(measure(&text(on_miss), "cost"), 545.0);
     assert_close(
-        value(&text("writes = '20/s', expires = '60s'"), "cost"),
+        measure(&text("writes = '20/s', expires = '60s'"), "cost"),
         699.0,
     );
 
@@ -484,7 +484,7 @@ fn values_that_expire_take_up_storage() {
 
 /// The locations are alike, and so are their stale reads, although the writer favors some keys.
 #[test]
-fn no_location_is_home_to_all_hot_keys() {
+fn hot_keys_spread_across_home_locations() {
     let rows = rows(&scenario(
         "200s",
         "keys = { count = 60, popularity.zipf = 1 }
@@ -495,7 +495,7 @@ fn no_location_is_home_to_all_hot_keys() {
          admin = { at = 'app', writes = '3/s' }",
     ));
 
-    let at = |location| {
+    let stale_rate_at = |location| {
         let mut stale = rows
             .iter()
             .filter(|row| row.metric().name() == "stale_rate");
@@ -506,6 +506,9 @@ fn no_location_is_home_to_all_hot_keys() {
             .value
     };
     for other in ["b", "c"] {
-        assert!((0.8..1.25).contains(&(at("a") / at(other))), "{other}");
+        assert!(
+            (0.8..1.25).contains(&(stale_rate_at("a") / stale_rate_at(other))),
+            "{other}"
+        );
     }
 }

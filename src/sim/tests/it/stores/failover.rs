@@ -6,19 +6,19 @@
 mod properties;
 
 use edgelag_sim::inspect::final_versions;
-use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, agrees_within, load, run, try_load};
+use edgelag_stats::IntervalEstimate;
+use edgelag_test_support::lab::{CaseResult, agrees_within, load, run, try_load};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 const SLACK: f64 = 0.001;
 
 #[track_caller]
-fn agrees(what: &str, estimate: Estimate, expected: f64) {
-    agrees_within(0.05, what, estimate, expected, SLACK);
+fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
+    agrees_within(0.05, label, estimate, expected, SLACK);
 }
 
-fn lost(found: &Finding) -> Estimate {
-    found.write("lost_writes", "rate")
+fn lost_write_rate(result: &CaseResult) -> IntervalEstimate {
+    result.write("lost_writes", "rate")
 }
 
 /// The primary `a` and its backups, for 100 s. Each of the `writers` writes 20 times a second.
@@ -34,90 +34,108 @@ fn cluster(replicas: &str, policy: &str, writers: &str) -> ScenarioText {
 }
 
 /// Detected at once, so that a split brain ends with its partition.
-fn cut_off(text: ScenarioText, locations: &str, at: u32, seconds: u32) -> ScenarioText {
+fn partition(
+    text: ScenarioText,
+    locations: &str,
+    start_secs: u32,
+    duration_secs: u32,
+) -> ScenarioText {
     let fault = format!(
-        "what.partition.at = {locations}, start = '{at}s', for = '{seconds}s', detection_time = '0s'"
+        "what.partition.at = {locations}, start = '{start_secs}s', for = '{duration_secs}s', detection_time = '0s'"
     );
-    text.table(&format!("fault.cut{at}"), &fault)
+    text.table(&format!("fault.cut{start_secs}"), &fault)
 }
 
 /// `a` is cut off from 10 s to 70 s, and `b` is promoted at 20 s. `a` acknowledges writes for all
 /// 100 s and `b` for 90 s; those of `a` during the cut are lost: 60/190. How often keys are written
 /// again does not matter. Nor does the number of backups.
 #[test]
-fn a_primary_that_is_cut_off_loses_what_it_accepts() {
+fn partitioned_primary_loses_accepted_writes() {
     for (replicas, keys) in [("a b c", 1), ("a b c", 10_000), ("a b", 20)] {
         let text =
             cluster(replicas, "promote_after = '10s'", "a b").keys(&format!("count = {keys}"));
-        let found = run(&cut_off(text, "'a'", 10, 60).text());
+        let result = run(&partition(text, "'a'", 10, 60).text());
 
-        agrees("lost", lost(&found), 60.0 / 190.0);
-        agrees("answered", found.availability("write"), 0.95);
+        assert_agrees("lost", lost_write_rate(&result), 60.0 / 190.0);
+        assert_agrees("answered", result.availability("write"), 0.95);
     }
 }
 
 /// As above, but `a` rejects writes from 20 s to 70 s: 10/140 are lost. Without a promotion nothing
 /// is lost, and `b` gets no response for 60 s.
 #[test]
-fn fencing_limits_the_loss() {
+fn fencing_limits_write_loss() {
     let text = cluster("a b c", "promote_after = '10s', fence_after = '10s'", "a b");
-    let found = run(&cut_off(text, "'a'", 10, 60).text());
-    agrees("lost", lost(&found), 10.0 / 140.0);
+    let result = run(&partition(text, "'a'", 10, 60).text());
+    assert_agrees("lost", lost_write_rate(&result), 10.0 / 140.0);
 
     let text = cluster("a b c", "fence_after = '10s'", "a b");
-    let found = run(&cut_off(text, "'a'", 10, 60).text());
-    agrees(
+    let result = run(&partition(text, "'a'", 10, 60).text());
+    assert_agrees(
         "refused",
-        found.write("error_rate", "unavailable"),
+        result.write("error_rate", "unavailable"),
         50.0 / 200.0,
     );
-    assert_eq!(found.each(|tally| tally.lost_writes).sum::<u64>(), 0);
+    assert_eq!(
+        result
+            .per_trial(|counters| counters.lost_writes)
+            .sum::<u64>(),
+        0
+    );
 }
 
 /// A write leaves `a` only after its lag of 5 s. So the cut also catches what the writers at both
 /// locations wrote in the 5 s before it: (60 + 2 × 5)/190.
 #[test]
-fn writes_that_wait_behind_a_lag_do_not_cross_a_later_cut() {
+fn partition_strands_lagging_writes() {
     let text = cluster("a b c", "promote_after = '10s', lag = '5s'", "a b");
-    let found = run(&cut_off(text, "'a'", 10, 60).text());
-    agrees("lost", lost(&found), 70.0 / 190.0);
+    let result = run(&partition(text, "'a'", 10, 60).text());
+    assert_agrees("lost", lost_write_rate(&result), 70.0 / 190.0);
 }
 
 /// An election tests whether writes survive, so the metric exists. A majority has them all.
 #[test]
-fn an_election_loses_no_write() {
+fn election_loses_no_writes() {
     let text = scenario()
         .times("0s", "100s")
         .network("rtt.constant = '1ms'")
         .replicas("a b c", "consensus = { leader = 'a' }")
         .writers("a b", "20/s");
-    assert_eq!(lost(&run(&cut_off(text, "'a'", 10, 60).text())).value, 0.0);
+    assert_eq!(
+        lost_write_rate(&run(&partition(text, "'a'", 10, 60).text())).value,
+        0.0
+    );
 }
 
 /// The cut outlasts the trial: 90 s of `a` are lost, of 100 s + 90 s.
 #[test]
-fn a_split_that_outlasts_the_trial_counts() {
+fn unhealed_split_brain_counts_as_loss() {
     let text = cluster("a b c", "promote_after = '10s'", "a b");
-    let found = run(&cut_off(text, "'a'", 10, 1000).text());
-    agrees("lost", lost(&found), 90.0 / 190.0);
+    let result = run(&partition(text, "'a'", 10, 1000).text());
+    assert_agrees("lost", lost_write_rate(&result), 90.0 / 190.0);
 }
 
 /// `a` and its backup `b` are cut off from three others. The acknowledgments of `b` let `a` go on,
 /// and both drop these writes in the end: 60/190, as above. Without a backup on its side, `a`
 /// acknowledges nothing, and nothing is lost.
 #[test]
-fn backups_on_the_old_side_lose_their_writes_too() {
+fn minority_backups_also_lose_writes() {
     let policy = "promote_after = '10s', mode.semi-synchronous = 1";
     let text = cluster("a b c d e", policy, "b c");
-    let split = cut_off(text.clone(), "['a', 'b']", 10, 60).text();
-    agrees("lost", lost(&run(&split)), 60.0 / 190.0);
+    let split = partition(text.clone(), "['a', 'b']", 10, 60).text();
+    assert_agrees("lost", lost_write_rate(&run(&split)), 60.0 / 190.0);
 
     for versions in final_versions(&load(&split).cases[0], 0).expect("it exceeds no limit") {
-        assert!(versions.held.iter().all(|&held| held == versions.held[0]));
+        assert!(
+            versions
+                .per_replica
+                .iter()
+                .all(|&held| held == versions.per_replica[0])
+        );
     }
 
-    let alone = cut_off(cluster("a b c d e", policy, "a c"), "'a'", 10, 60);
-    assert_eq!(lost(&run(&alone.text())).value, 0.0);
+    let alone = partition(cluster("a b c d e", policy, "a c"), "'a'", 10, 60);
+    assert_eq!(lost_write_rate(&run(&alone.text())).value, 0.0);
 }
 
 /// `a` is cut off from 10 s to 40 s, and its successor `b` from 30 s to 60 s. While both are cut
@@ -126,30 +144,30 @@ fn backups_on_the_old_side_lose_their_writes_too() {
 #[test]
 fn failovers_can_overlap() {
     let text = cluster("a b c", "promote_after = '5s'", "a b");
-    let text = cut_off(cut_off(text, "'a'", 10, 30), "'b'", 30, 30);
-    agrees("lost", lost(&run(&text.text())), 60.0 / 195.0);
+    let text = partition(partition(text, "'a'", 10, 30), "'b'", 30, 30);
+    assert_agrees("lost", lost_write_rate(&run(&text.text())), 60.0 / 195.0);
 }
 
 /// Cuts that are shorter than `promote_after` do not add up. One failed link cuts nobody off, and
 /// of two locations only the one that the fault names is cut off.
 #[test]
-fn a_primary_stays_unless_it_is_cut_off_for_long_enough() {
+fn failover_requires_sustained_primary_isolation() {
     let three = cluster("a b c", "promote_after = '10s'", "a");
     let link = "what.link-down = { from = 'a', to = 'b' }, start = '10s', for = '60s'";
 
     for text in [
-        cut_off(cut_off(three.clone(), "'a'", 10, 9), "'a'", 20, 9),
+        partition(partition(three.clone(), "'a'", 10, 9), "'a'", 20, 9),
         three.table("fault.link", link),
-        cut_off(cluster("a b", "promote_after = '10s'", "a"), "'b'", 10, 60),
+        partition(cluster("a b", "promote_after = '10s'", "a"), "'b'", 10, 60),
     ] {
-        assert_eq!(lost(&run(&text.text())).value, 0.0);
+        assert_eq!(lost_write_rate(&run(&text.text())).value, 0.0);
     }
 }
 
 /// The link to the backup fails at 20 s, which promotes nobody. The primary dies at 80 s, and
 /// nothing is written for 1 s: 60/99 are lost.
 #[test]
-fn a_backup_behind_a_failed_link_is_promoted_without_its_writes() {
+fn promoting_disconnected_backup_loses_writes() {
     let link = "what.link-down = { from = 'a', to = 'b' }, start = '20s', for = '80s'";
     let text = cluster("a b", "promote_after = '1s'", "app")
         .table(
@@ -157,14 +175,14 @@ fn a_backup_behind_a_failed_link_is_promoted_without_its_writes() {
             "what.replica-down.at = 'a', start = '80s', for = '20s'",
         )
         .table("fault.link", link);
-    agrees("lost", lost(&run(&text.text())), 60.0 / 99.0);
+    assert_agrees("lost", lost_write_rate(&run(&text.text())), 60.0 / 99.0);
 }
 
 /// The primary is back without its disk after 14 s, before anybody is promoted. With
 /// `wipes_backups`, all writes of the first 60 s are lost, of 86 s. If the backup has been promoted
 /// by then, or the primary copies it, only a write that is on its way could be.
 #[test]
-fn an_empty_primary_wipes_its_backups() {
+fn empty_primary_wipes_backups() {
     let outage = "what.replica-down = { at = 'a', disk = 'lost' }, start = '60s', for = '14s'";
     for (policy, expected) in [
         ("promote_after = '20s', wipes_backups = true", 60.0 / 86.0),
@@ -172,10 +190,10 @@ fn an_empty_primary_wipes_its_backups() {
         ("promote_after = '10s', wipes_backups = true", 0.0),
         ("promote_after = '20s'", 0.0),
     ] {
-        let found = run(&cluster("a b", policy, "app")
+        let result = run(&cluster("a b", policy, "app")
             .table("fault.outage", outage)
             .text());
-        agrees(policy, lost(&found), expected);
+        assert_agrees(policy, lost_write_rate(&result), expected);
     }
 }
 
@@ -185,7 +203,7 @@ fn an_empty_primary_wipes_its_backups() {
 /// s within the cut: 58/188.
 #[test]
 #[ignore = "slow"]
-fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
+fn partitioned_primary_with_lost_disk_is_replaced() {
     let outage = "what.replica-down = { at = 'a', disk = 'lost' }, start = '22s', for = '2s'";
     for (replicas, policy, side) in [
         (
@@ -195,15 +213,20 @@ fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
         ),
         ("a b c d e", "promote_after = '10s'", "['a', 'e']"),
     ] {
-        for (writers, answered, share) in [("b", 0.9, 0.0), ("a b", 0.94, 58.0 / 188.0)] {
+        for (writers, availability, loss_rate) in [("b", 0.9, 0.0), ("a b", 0.94, 58.0 / 188.0)] {
             let text = cluster(replicas, policy, writers).table("fault.outage", outage);
-            let text = cut_off(text, side, 20, 60).text();
-            let found = run(&text);
-            agrees(policy, found.availability("write"), answered);
-            agrees(policy, lost(&found), share);
+            let text = partition(text, side, 20, 60).text();
+            let result = run(&text);
+            assert_agrees(policy, result.availability("write"), availability);
+            assert_agrees(policy, lost_write_rate(&result), loss_rate);
 
             for versions in final_versions(&load(&text).cases[0], 0).expect("it exceeds no limit") {
-                assert!(versions.held.iter().all(|&held| held == versions.held[0]));
+                assert!(
+                    versions
+                        .per_replica
+                        .iter()
+                        .all(|&held| held == versions.per_replica[0])
+                );
             }
         }
     }
@@ -212,8 +235,8 @@ fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {
 /// The primary is down from 10 s on, so the promotion is due at 40 s. It happens then if the backup
 /// is back at 39 s, and at 50 s if that is when it returns.
 #[test]
-fn the_time_to_a_promotion_runs_without_a_backup() {
-    for (seconds, answered) in [(30, 0.7), (41, 0.6)] {
+fn promotion_timer_runs_while_backup_is_down() {
+    for (seconds, availability) in [(30, 0.7), (41, 0.6)] {
         let backup = format!("what.replica-down.at = 'b', start = '9s', for = '{seconds}s'");
         let text = cluster("a b", "promote_after = '30s'", "app")
             .table("fault.backup", &backup)
@@ -221,15 +244,15 @@ fn the_time_to_a_promotion_runs_without_a_backup() {
                 "fault.primary",
                 "what.replica-down.at = 'a', start = '10s', for = '90s'",
             );
-        let found = run(&text.text());
-        agrees("answered", found.availability("write"), answered);
+        let result = run(&text.text());
+        assert_agrees("answered", result.availability("write"), availability);
     }
 }
 
 /// The link fails at 18 s, the primary dies with its disk at 20 s, and the link returns at 20.2 s.
 /// Nobody can send the writes of these 2 s again: 2/20.
 #[test]
-fn a_dead_primary_does_not_retransmit() {
+fn dead_primary_does_not_retransmit() {
     let link = "what.link-down = { from = 'a', to = 'b' }, start = '18s', for = '2.2s'";
     for policy in [
         "primary-backup = { primary = 'a', fan_out = 'log', promote_after = '5s' }",
@@ -246,14 +269,14 @@ fn a_dead_primary_does_not_retransmit() {
             .table("fault.outage", "what.replica-down.at = 'a', what.replica-down.disk = 'lost', start = '20s', for = '15s'")
             .clients("writers", "a", writes)
             .table("fault.link", link);
-        agrees(policy, lost(&run(&text.text())), 0.1);
+        assert_agrees(policy, lost_write_rate(&run(&text.text())), 0.1);
     }
 }
 
 /// The leader dies with its disk before its followers hear of the last commits. They have these
 /// writes in their logs, so the next leader has them, even if that is the old one.
 #[test]
-fn consensus_loses_no_write_with_one_disk() {
+fn consensus_survives_single_disk_loss() {
     for seconds in ["500ms", "5s"] {
         let outage = format!(
             "what.replica-down = {{ at = 'a', disk = 'lost' }}, start = '3s', for = '{seconds}'"
@@ -270,7 +293,7 @@ fn consensus_loses_no_write_with_one_disk() {
             .writers("b", "50/s")
             .text();
 
-        assert_eq!(lost(&run(&text)).value, 0.0);
+        assert_eq!(lost_write_rate(&run(&text)).value, 0.0);
         let keys = final_versions(&load(&text).cases[0], 0).expect("it exceeds no limit");
         assert!(keys.iter().all(|versions| !versions.is_outdated));
     }
@@ -279,7 +302,7 @@ fn consensus_loses_no_write_with_one_disk() {
 /// The least of n timers that are uniform from 1 s to 2 s takes 1 + 1/(n + 1) s on average. Writes
 /// fail for this time less their timeout of 50 ms, of 4 s. etcd with five members took 1.1 s.
 #[test]
-fn the_first_timer_starts_the_election() {
+fn earliest_timer_starts_election() {
     const TRIALS: u32 = 200;
 
     for (replicas, followers) in [("a b c", 2.0_f64), ("a b c d e", 4.0)] {
@@ -297,8 +320,8 @@ fn the_first_timer_starts_the_election() {
                 "what.replica-down.at = 'a', start = '2s', for = '4s'",
             )
             .clients("writers", "c", "arrivals.every = '20ms', mix.write = 1");
-        let answered = run(&text.text()).availability("write").value;
-        let seconds = (1.0 - answered) * 4.0 + 0.05;
+        let availability = run(&text.text()).availability("write").value;
+        let seconds = (1.0 - availability) * 4.0 + 0.05;
 
         let expected = 1.0 + 1.0 / (followers + 1.0);
         let variance = followers / ((followers + 1.0).powi(2) * (followers + 2.0));
@@ -310,12 +333,17 @@ fn the_first_timer_starts_the_election() {
 /// Nothing is lost in 20 trials. Without a lag, each of the 40,000 writes is a chance, and the
 /// bound is 3/40,000. With a lag of 2 s, a burst is taken to last 4 s, so there are 500 chances.
 #[test]
-fn the_bound_of_no_lost_writes_follows_the_evidence() {
-    for (lag, chances) in [("", 40_000.0), (", lag = '2s'", 500.0)] {
+fn zero_loss_bound_uses_effective_sample_size() {
+    for (lag, effective_sample_size) in [("", 40_000.0), (", lag = '2s'", 500.0)] {
         let policy = format!("promote_after = '1s'{lag}");
-        let text = cut_off(cluster("a b c", &policy, "a"), "'c'", 10, 10);
-        let (_, bound) = lost(&run(&text.text())).interval.expect("a share has one");
-        assert!((bound * chances / 3.0 - 1.0).abs() < 0.03, "{bound}");
+        let text = partition(cluster("a b c", &policy, "a"), "'c'", 10, 10);
+        let (_, bound) = lost_write_rate(&run(&text.text()))
+            .interval
+            .expect("a share has one");
+        assert!(
+            (bound * effective_sample_size / 3.0 - 1.0).abs() < 0.03,
+            "{bound}"
+        );
     }
 }
 

@@ -6,7 +6,7 @@ use edgelag_base::RngStream;
 use edgelag_base::dist::Dist;
 use edgelag_scenario::Setting;
 use edgelag_test_support::lab::{
-    Finding, agrees_in_resolution, agrees_within, load, load_with, run, try_load,
+    CaseResult, agrees_within, agrees_within_resolution, load, load_with, run, try_load,
 };
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
@@ -14,7 +14,7 @@ const MEASURED: &str = "{ p50 = '800ms', p95 = '3400ms', p99 = '6100ms' }";
 
 /// Writers at `p` and readers at `r`, without network delays. A quarter of the writes is
 /// followed.
-fn followed(policy: &str, write_rate: &str, duration: &str) -> ScenarioText {
+fn tracked_writes(policy: &str, write_rate: &str, duration: &str) -> ScenarioText {
     scenario()
         .times("0s", duration)
         .keys("count = 10000")
@@ -27,12 +27,12 @@ fn followed(policy: &str, write_rate: &str, duration: &str) -> ScenarioText {
 /// Asserts that `r` lacks this share of the writes `millis` after their commit. The tolerance is
 /// four standard errors of the trials, which must be less than a quarter of the share.
 #[track_caller]
-fn assert_lags_longer(found: &Finding, what: &str, millis: f64, share: f64) {
-    agrees_within(0.25, what, found.stale_after(millis), share, 0.0);
+fn assert_lag_tail(result: &CaseResult, label: &str, millis: f64, fraction: f64) {
+    agrees_within(0.25, label, result.stale_after(millis), fraction, 0.0);
 }
 
-fn stale_reads(found: &Finding) -> f64 {
-    found.read("stale_rate", "rate").value
+fn stale_rate(result: &CaseResult) -> f64 {
+    result.read("stale_rate", "rate").value
 }
 
 /// A measured lag is the time from a commit until the backup has the write. So half of the writes
@@ -40,19 +40,19 @@ fn stale_reads(found: &Finding) -> f64 {
 /// independent lags had a median of 7.5 s at 50 writes per second.
 #[test]
 #[ignore = "slow"]
-fn measured_percentiles_come_out_at_any_rate_of_writes() {
+fn lag_percentiles_hold_at_any_write_rate() {
     let policy = format!("primary-backup = {{ primary = 'p', fan_out = 'log', lag = {MEASURED} }}");
     for (rate, duration) in [("50/s", "600s"), ("0.5/s", "6000s")] {
-        let found = run(&followed(&policy, rate, duration).text());
-        for (millis, share) in [(800.0, 0.5), (3400.0, 0.05), (6100.0, 0.01)] {
-            assert_lags_longer(&found, rate, millis, share);
+        let result = run(&tracked_writes(&policy, rate, duration).text());
+        for (millis, fraction) in [(800.0, 0.5), (3400.0, 0.05), (6100.0, 0.01)] {
+            assert_lag_tail(&result, rate, millis, fraction);
         }
     }
 }
 
 /// All ways to give `r` the lag `LAG` in order. A learner gets the notice of a commit that needs
 /// nobody but the leader.
-const ORDERED: [&str; 7] = [
+const ORDERED_POLICIES: [&str; 7] = [
     "primary-backup = { primary = 'p', fan_out = 'log', lag = LAG }",
     "primary-backup = { primary = 'p', fan_out.tree = 1, lag = LAG }",
     "primary-backup = { primary = 'p', replay_lag = LAG }",
@@ -90,10 +90,14 @@ fn random_lag(median: f64, rng: &mut impl RngExt) -> (String, f64) {
 /// The property behind the test above, with 0.3 to 30 writes within a median lag.
 #[test]
 #[ignore = "slow"]
-fn the_propagation_to_a_follower_has_the_distribution_of_its_lag() {
+fn propagation_delay_matches_lag_distribution() {
     let mut rng = RngStream::for_trial(49, 0).rng();
     let mut busy = 0;
-    for policy in ORDERED.iter().cycle().take(2 * ORDERED.len()) {
+    for policy in ORDERED_POLICIES
+        .iter()
+        .cycle()
+        .take(2 * ORDERED_POLICIES.len())
+    {
         let median = f64::from(rng.random_range(300..3000_u32));
         let (lag, p90) = random_lag(median, &mut rng);
         let writes_per_lag = 10f64.powf(rng.random_range(-0.5..1.5));
@@ -101,11 +105,11 @@ fn the_propagation_to_a_follower_has_the_distribution_of_its_lag() {
 
         let policy = policy.replace("LAG", &lag);
         let rate = format!("{:.3}/s", writes_per_lag / median * 1e3);
-        let found = run(&followed(&policy, &rate, &format!("{}ms", 400.0 * median)).text());
+        let result = run(&tracked_writes(&policy, &rate, &format!("{}ms", 400.0 * median)).text());
 
-        let what = format!("{policy} at {rate}");
-        assert_lags_longer(&found, &what, median, 0.5);
-        assert_lags_longer(&found, &what, p90, 0.1);
+        let label = format!("{policy} at {rate}");
+        assert_lag_tail(&result, &label, median, 0.5);
+        assert_lag_tail(&result, &label, p90, 0.1);
     }
 
     assert!(busy >= 5, "only {busy} logs were busy");
@@ -115,7 +119,7 @@ fn the_propagation_to_a_follower_has_the_distribution_of_its_lag() {
 /// takes an exponential time with a mean of 20 ms; the read comes uniformly 0 to 20 ms after it. So
 /// ∫₀¹ e^(−x) dx = 1 − 1/e of the reads are stale. Waiting for earlier changes would add to this.
 #[test]
-fn an_ordered_stream_of_changes_keeps_the_distribution_of_its_lag() {
+fn ordered_change_stream_preserves_lag_distribution() {
     let text = scenario()
         .times("1s", "60s")
         .replicas("r", "single = {}")
@@ -134,7 +138,7 @@ fn an_ordered_stream_of_changes_keeps_the_distribution_of_its_lag() {
 }
 
 /// A write to a standby with a replay lag of 20 ms, and a read-back there 2 ms after its response.
-fn read_back_at_standby(settings: &str) -> Finding {
+fn read_back_at_standby(settings: &str) -> CaseResult {
     let policy = format!(
         "primary-backup = {{ primary = 'p', mode.semi-synchronous = 1, replay_lag = '20ms', \
          {settings} }}"
@@ -154,15 +158,15 @@ fn read_back_at_standby(settings: &str) -> Finding {
 /// comes before the replay at 20.5 ms. Otherwise it takes 21 ms, and none does. PostgreSQL 15 was
 /// measured with `on` at 1.0 ms and 199 of 200, and with `remote_apply` at 23.9 ms and 0 of 200.
 #[test]
-fn a_backup_acknowledges_before_or_after_it_applies() {
+fn backup_acks_on_receipt_or_after_apply() {
     for (settings, seconds, stale) in [
         ("fan_out = 'log'", 0.001, 1.0),
         ("fan_out = 'per-key'", 0.001, 1.0),
         ("fan_out = 'log', acknowledge = 'applied'", 0.021, 0.0),
     ] {
-        let found = read_back_at_standby(settings);
-        agrees_in_resolution(settings, found.write("latency", "p50"), seconds);
-        let read_backs = found.missed_own_writes();
+        let result = read_back_at_standby(settings);
+        agrees_within_resolution(settings, result.write("latency", "p50"), seconds);
+        let read_backs = result.missed_own_writes();
         agrees_within(0.0, settings, read_backs, stale, 0.0);
     }
 }
@@ -176,16 +180,16 @@ fn isolated_writes_are_received_and_then_applied() {
             "primary-backup = {{ primary = 'p', mode = 'synchronous', lag = '10ms', \
              replay_lag = '20ms', acknowledge = '{acknowledge}' }}"
         );
-        let text = followed(&policy, "1/s", "1s")
+        let text = tracked_writes(&policy, "1/s", "1s")
             .visibility("delays = ['1s'], from = ['r'], writes = 0, isolated_writes = 100");
-        let found = run(&text.text());
-        agrees_within(0.0, "19 ms", found.stale_after(19.0), stale_at_19_ms, 0.0);
-        agrees_within(0.0, "21 ms", found.stale_after(21.0), 0.0, 0.0);
+        let result = run(&text.text());
+        agrees_within(0.0, "19 ms", result.stale_after(19.0), stale_at_19_ms, 0.0);
+        agrees_within(0.0, "21 ms", result.stale_after(21.0), 0.0, 0.0);
     }
 }
 
 /// One key that is written at `a` every 500 ms, and read at `reader`. All round trips take 80 ms.
-fn regular_writes(policy: &str, reader: &str) -> ScenarioText {
+fn periodic_writes(policy: &str, reader: &str) -> ScenarioText {
     scenario()
         .times("2s", "42s")
         .network("rtt.constant = '80ms'")
@@ -197,17 +201,17 @@ fn regular_writes(policy: &str, reader: &str) -> ScenarioText {
 /// The reads are stale from the commit of each write until `reader` serves it, for `millis`.
 #[track_caller]
 fn assert_staleness_window(policy: &str, reader: &str, millis: f64) {
-    let stale = run(&regular_writes(policy, reader).text()).read("stale_rate", "rate");
+    let stale = run(&periodic_writes(policy, reader).text()).read("stale_rate", "rate");
     agrees_within(0.05, policy, stale, millis / 500.0, 0.0);
 }
 
 /// A message takes 40 ms. In a chain, `b` forwards a write to `c` without waiting for its replay.
 #[test]
-fn each_replica_has_its_own_lags() {
-    let own = "primary-backup = { primary = 'a', lag = '10ms', replay_lag = '50ms', \
+fn lags_apply_per_replica() {
+    let per_replica = "primary-backup = { primary = 'a', lag = '10ms', replay_lag = '50ms', \
                per_replica.c.lag = '200ms' }";
-    assert_staleness_window(own, "b", 40.0 + 10.0 + 50.0);
-    assert_staleness_window(own, "c", 40.0 + 200.0 + 50.0);
+    assert_staleness_window(per_replica, "b", 40.0 + 10.0 + 50.0);
+    assert_staleness_window(per_replica, "c", 40.0 + 200.0 + 50.0);
 
     let chain = "primary-backup = { primary = 'a', fan_out.tree = 1, \
                  per_replica.b.replay_lag = '300ms' }";
@@ -223,7 +227,7 @@ fn each_replica_has_its_own_lags() {
 /// - Replays end 40 ms + `replay_lag` after the start, and the notice arrives at 120 ms. Votes do
 ///   not wait for them.
 #[test]
-fn a_follower_serves_what_it_has_replayed_and_may_wait_for_the_commit() {
+fn follower_visibility_depends_on_replay_and_commit() {
     for (settings, served_at) in [
         ("per_replica.c.lag = '120ms'", 240.0),
         (
@@ -258,22 +262,30 @@ fn early_writes(policy: &str, warmup: &str) -> ScenarioText {
 /// All writes are acknowledged on receipt in the first 2 s, and would be applied an hour later. The
 /// new primary `b` applies them at 3 s, so none is lost and no later read is stale.
 #[test]
-fn a_promoted_backup_first_applies_what_it_has_received() {
+fn promotion_replays_received_writes() {
     let policy = "primary-backup = { primary = 'a', mode = 'synchronous', fan_out = 'log', \
                   replay_lag = '1h', promote_after = '1s', read_from = 'primary' }";
-    let found = run(&early_writes(policy, "0s").text());
+    let result = run(&early_writes(policy, "0s").text());
 
-    assert!(found.each(|tally| tally.commits).all(|count| count > 100));
-    assert!(found.each(|tally| tally.lost_writes).all(|lost| lost == 0));
-    assert!(found.availability("read").value > 0.8);
-    assert!(stale_reads(&found) <= 0.0);
+    assert!(
+        result
+            .per_trial(|counters| counters.commits)
+            .all(|count| count > 100)
+    );
+    assert!(
+        result
+            .per_trial(|counters| counters.lost_writes)
+            .all(|lost| lost == 0)
+    );
+    assert!(result.availability("read").value > 0.8);
+    assert!(stale_rate(&result) <= 0.0);
 }
 
 /// `b` has received all writes when the primary fails at 2 s. They are due from 3 s to 5 s, while
 /// it is down itself. At 6 s it applies them from its disk. If it has lost that, and `c` has too,
 /// it lacks them for good: all of the 50 keys but e⁻⁴ had been written.
 #[test]
-fn received_writes_survive_a_restart_but_not_the_loss_of_the_disk() {
+fn received_writes_survive_restart_but_not_disk_loss() {
     let policy = "primary-backup = { primary = 'a', fan_out = 'log', replay_lag = '3s' }";
     for (disk, stale) in [("kept", 0.0), ("lost", 1.0 - (-4.0_f64).exp())] {
         let outage = format!(
@@ -292,7 +304,7 @@ fn received_writes_survive_a_restart_but_not_the_loss_of_the_disk() {
 
 /// `c` restarts at 3 s and catches up at once. It still must not apply any write before 20 s.
 #[test]
-fn a_catch_up_does_not_skip_the_replay_lag() {
+fn catch_up_respects_replay_lag() {
     let policy = "primary-backup = { primary = 'a', per_replica.c.replay_lag = '20s' }";
     let text = scenario()
         .top_level("start = 'cold'")
@@ -308,13 +320,13 @@ fn a_catch_up_does_not_skip_the_replay_lag() {
         .readers("c", "200/s");
 
     // At the time t, a key has been written with the probability 1 − e^(−t / 10 s).
-    let written = 1.0 - ((-0.4_f64).exp() - (-1.0_f64).exp()) / 0.6;
+    let written_fraction = 1.0 - ((-0.4_f64).exp() - (-1.0_f64).exp()) / 0.6;
     let stale = run(&text.text()).read("stale_rate", "rate");
-    agrees_within(0.03, "stale", stale, written, 0.0);
+    agrees_within(0.03, "stale", stale, written_fraction, 0.0);
 }
 
 /// Also asserts that no read is stale.
-fn reads_ahead_with_cut_off_leader(warmup: &str, duration: &str) -> f64 {
+fn ahead_rate_with_partitioned_leader(warmup: &str, duration: &str) -> f64 {
     let policy = "consensus = { leader = 'a', reads = 'local', uncommitted_reads = true }";
     let text = scenario()
         .times(warmup, duration)
@@ -327,22 +339,22 @@ fn reads_ahead_with_cut_off_leader(warmup: &str, duration: &str) -> f64 {
             "fault.cut",
             "what.partition.at = 'a', start = '2s', for = '1h'",
         );
-    let found = run(&text.text());
-    assert!(stale_reads(&found) <= 0.0);
-    found.read("ahead_rate", "rate").value
+    let result = run(&text.text());
+    assert!(stale_rate(&result) <= 0.0);
+    result.read("ahead_rate", "rate").value
 }
 
 /// The leader `a` is cut off at 2 s with the only writers. It serves their writes, which never
 /// commit, until another leader is elected by 4.1 s. Afterward no member returns one of them.
 #[test]
-fn writes_that_never_commit_are_rolled_back() {
+fn uncommitted_writes_roll_back() {
     // Half of the reads are at `a`, where more than 1 − e⁻²·⁵ of the keys have been written.
-    assert!(reads_ahead_with_cut_off_leader("2500ms", "3s") > 0.4);
-    assert!(reads_ahead_with_cut_off_leader("5s", "8s") <= 0.0);
+    assert!(ahead_rate_with_partitioned_leader("2500ms", "3s") > 0.4);
+    assert!(ahead_rate_with_partitioned_leader("5s", "8s") <= 0.0);
 }
 
 #[test]
-fn settings_without_effect_are_refused() {
+fn rejects_ineffective_settings() {
     for (policy, message) in [
         (
             "primary-backup = { primary = 'a', per_replica.x.lag = '1s' }",
@@ -369,7 +381,7 @@ fn settings_without_effect_are_refused() {
             r#"`uncommitted_reads` needs `reads = "local"`"#,
         ),
     ] {
-        let error = try_load(&regular_writes(policy, "b").text(), "").err();
+        let error = try_load(&periodic_writes(policy, "b").text(), "").err();
         let error = error.expect(policy);
         assert!(error.contains(message), "{error}");
     }
@@ -377,11 +389,11 @@ fn settings_without_effect_are_refused() {
 
 /// Another distribution replaces the old one, and the lags of the other replicas stay.
 #[test]
-fn a_setting_changes_the_lag_of_one_replica() {
+fn setting_overrides_one_replica_lag() {
     let policy = "primary-backup = { primary = 'a', per_replica.b.lag = '1s', \
                   per_replica.c.replay_lag.exponential.mean = '1s' }";
     let setting = "per_replica.c.replay_lag.constant=2s".to_owned();
-    let scenario = load_with(&regular_writes(policy, "b").text(), &[setting]);
+    let scenario = load_with(&periodic_writes(policy, "b").text(), &[setting]);
 
     let lags = scenario.cases[0].namespaces[0].policy.lags().unwrap();
     let constants = lags.distributions().iter().map(Dist::as_constant);
@@ -394,7 +406,7 @@ fn a_setting_changes_the_lag_of_one_replica() {
 /// The delayed replica is the third one. It moves to the third location, although the second
 /// location has its old name, and goes if there is no third location.
 #[test]
-fn lags_move_with_their_replicas() {
+fn region_override_remaps_lags_by_position() {
     let policy = "primary-backup = { primary = 'IAD', per_replica.SYD.replay_lag = '1h' }";
     let text = scenario()
         .times("0s", "1s")
@@ -421,31 +433,31 @@ fn lags_move_with_their_replicas() {
 
 /// Only service times keep servers busy. A key is stale for the mean lag after each write.
 #[test]
-fn few_percentiles_warn_of_what_they_decide() {
-    let few = "{ p50 = '12ms', p99 = '800ms' }";
+fn sparse_percentile_warning_names_consequence() {
+    let percentiles = "{ p50 = '12ms', p99 = '800ms' }";
     let warnings = |text: ScenarioText| load(&text.text()).warnings().join("\n");
 
-    let policy = format!("primary-backup = {{ primary = 'a', lag = {few} }}");
-    let of_lag = warnings(regular_writes(&policy, "b"));
-    assert!(of_lag.contains("The mean determines the stale read rate"));
+    let policy = format!("primary-backup = {{ primary = 'a', lag = {percentiles} }}");
+    let lag_warnings = warnings(periodic_writes(&policy, "b"));
+    assert!(lag_warnings.contains("The mean determines the stale read rate"));
 
-    let network = format!("rtt.constant = '1ms', jitter = {few}");
-    let of_jitter = warnings(regular_writes("multi-primary = {}", "b").network(&network));
-    assert!(of_jitter.contains("`network.jitter`: p90 may be anywhere from 12ms to 800ms"));
-    assert!(!(of_lag + &of_jitter).contains("concurrency"));
+    let network = format!("rtt.constant = '1ms', jitter = {percentiles}");
+    let jitter_warnings = warnings(periodic_writes("multi-primary = {}", "b").network(&network));
+    assert!(jitter_warnings.contains("`network.jitter`: p90 may be anywhere from 12ms to 800ms"));
+    assert!(!(lag_warnings + &jitter_warnings).contains("concurrency"));
 }
 
 /// No write travels between `d` and `b`. However often that link fails, `b` has each write 200 ms
 /// after the 40 ms of its message.
 #[test]
-fn the_failure_of_another_link_leaves_the_lag() {
+fn unrelated_link_failure_preserves_lag() {
     let link = "what.link-down = { from = 'd', to = 'b' }, rate = '5/s', for = '10ms'";
     for policy in [
         "primary-backup = { primary = 'a', fan_out = 'log', lag = '200ms' }",
         "primary-backup = { primary = 'a', fan_out.tree = 2, lag = '200ms' }",
         "multi-primary = { fan_out = 'log', lag = '200ms' }",
     ] {
-        let text = regular_writes(policy, "b")
+        let text = periodic_writes(policy, "b")
             .clients("others", "d", "arrivals.every = '1h', mix.read = 1")
             .table("fault.link", link);
         let stale = run(&text.text()).read("stale_rate", "rate");
@@ -456,7 +468,7 @@ fn the_failure_of_another_link_leaves_the_lag() {
 /// `b` is down for 100 ms and misses 5 writes, whose transfer takes 50 ms. So at most the writes of
 /// 150 ms fail, of 20 s. To send the 500 that it has yet to replay would take 5 s.
 #[test]
-fn a_catch_up_omits_what_waits_for_its_replay() {
+fn catch_up_skips_writes_awaiting_replay() {
     let policy = "primary-backup = { primary = 'a', fan_out = 'log', mode = 'synchronous', \
                   replay_lag = '1h' }";
     for keys in ["count = 1", "count = 1000"] {
@@ -471,7 +483,7 @@ fn a_catch_up_omits_what_waits_for_its_replay() {
                 "what.replica-down.at = 'b', start = '10s', for = '100ms'",
             )
             .clients("writers", "a", "arrivals.every = '20ms', mix.write = 1");
-        let answered = run(&text.text()).availability("write").value;
-        assert!(answered >= 1.0 - 0.15 / 20.0, "{answered}");
+        let availability = run(&text.text()).availability("write").value;
+        assert!(availability >= 1.0 - 0.15 / 20.0, "{availability}");
     }
 }

@@ -36,45 +36,45 @@ fn users(settings: &str) -> String {
 /// other location. Only these take a round trip.
 #[test]
 #[ignore = "slow"]
-fn a_key_lives_at_its_home() {
+fn keys_are_stored_at_home_location() {
     for at_home in [0.0, 0.8] {
         let clients = users(&formatdoc! {"
             keys.at_home = {at_home:?}
             mix = {{ read = 0.5, write = 0.5 }}"});
-        let found = lab::run(&two_locations(&clients, ""));
+        let result = lab::run(&two_locations(&clients, ""));
 
         let expected = (1.0 - at_home) / 2.0 * 0.1;
-        agrees_within(0.05, "reads", found.read("latency", "mean"), expected, 0.0);
+        agrees_within(0.05, "reads", result.read("latency", "mean"), expected, 0.0);
         agrees_within(
             0.05,
             "writes",
-            found.write("latency", "mean"),
+            result.write("latency", "mean"),
             expected,
             0.0,
         );
-        assert_eq!(found.read("stale_rate", "rate").value, 0.0);
+        assert_eq!(result.read("stale_rate", "rate").value, 0.0);
     }
 }
 
 /// `a` has 3/4 of the reads, and so 3/4 of the keys. A read leaves its location with probability
 /// 3/4 × 1/4 + 1/4 × 3/4. Two keys more or less in `a` change the mean by 0.1 ms.
 #[test]
-fn without_homes_locations_get_keys_in_proportion_to_their_operations() {
+fn default_placement_is_proportional_to_traffic() {
     let clients = "client.many = { at = 'a', namespace = 'kv', reads = '150/s' }\n\
                    client.few = { at = 'b', namespace = 'kv', reads = '50/s' }";
-    let found = lab::run(&two_locations(clients, ""));
+    let result = lab::run(&two_locations(clients, ""));
 
-    agrees_within(0.02, "reads", found.read("latency", "mean"), 0.0375, 1e-4);
+    agrees_within(0.02, "reads", result.read("latency", "mean"), 0.0375, 1e-4);
 }
 
 /// Each replica applies the updates of its own keys to their newest values.
 #[test]
 #[ignore = "slow"]
-fn the_owner_of_each_key_loses_no_update() {
+fn at_owner_updates_are_never_lost() {
     let clients = users("mix = { update = 1 }");
     let lost = |updates: &str| {
-        let found = lab::run(&two_locations(&clients, &format!("updates = '{updates}'")));
-        found.metric("update", "lost_updates", "rate").value
+        let result = lab::run(&two_locations(&clients, &format!("updates = '{updates}'")));
+        result.metric("update", "lost_updates", "rate").value
     };
 
     assert_eq!(lost("at-owner"), 0.0);
@@ -84,7 +84,7 @@ fn the_owner_of_each_key_loses_no_update() {
 /// Half of the keys are in `b`, and no other replica answers for them. The outage ends with the
 /// trial, so the reads of the last 200 ms succeed: 0.2% of all.
 #[test]
-fn an_outage_fails_only_the_keys_of_its_replica() {
+fn outage_affects_only_owned_keys() {
     let clients = users("keys.at_home = 0.5\nmix = { read = 1 }");
     let outage = indoc! {"
         timeout = '200ms'
@@ -92,18 +92,18 @@ fn an_outage_fails_only_the_keys_of_its_replica() {
         what.replica-down.at = 'b'
         start = '1s'
         for = '1h'"};
-    let found = lab::run(&two_locations(&clients, outage));
+    let result = lab::run(&two_locations(&clients, outage));
 
-    agrees_within(0.02, "answered", found.availability("read"), 0.5, 0.002);
+    agrees_within(0.02, "answered", result.availability("read"), 0.5, 0.002);
 }
 
 /// A write is followed although only one replica ever stores it. An old value stays in a cache for
 /// at most the TTL, and the half round trip of its fetch.
 #[test]
-fn writes_are_followed_through_caches() {
+fn writes_are_tracked_through_caches() {
     let clients = users("mix = { read = 0.95, write = 0.05 }");
-    let found = lab::run(&two_locations(&clients, "cache.edge.ttl = '5s'"));
+    let result = lab::run(&two_locations(&clients, "cache.edge.ttl = '5s'"));
 
-    let longest = found.read("staleness", "p99").value;
-    assert!((4.0..5.2).contains(&longest), "{longest} s");
+    let p99 = result.read("staleness", "p99").value;
+    assert!((4.0..5.2).contains(&p99), "{p99} s");
 }

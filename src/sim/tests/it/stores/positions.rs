@@ -5,8 +5,8 @@ use std::ops::Range;
 use edgelag_base::{Duration, Time};
 use edgelag_model::case::Case;
 use edgelag_sim::Record;
-use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
-use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Sample, Scenarios};
+use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadSource, Reads};
+use edgelag_test_support::generator::{Feature, GeneratedScenario, READS_AND_WRITES, Scenarios};
 use edgelag_test_support::lab::{agrees, agrees_within, first_history, load, run, trial};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
@@ -47,17 +47,17 @@ fn operations(case: &Case) -> Vec<Record> {
 /// The reads of the first trial.
 fn reads(text: &ScenarioText) -> Vec<Record> {
     let mut reads = operations(&load(&text.text()).cases[0]);
-    reads.retain(|record| !record.writes());
+    reads.retain(|record| !record.is_write());
     reads
 }
 
 /// Those that begin in a period, given in seconds. There must be some.
 #[track_caller]
-fn begun_in(records: &[Record], period: Range<f64>) -> Vec<&Record> {
-    let is_in_period = |record: &&Record| period.contains(&seconds(record.begun));
-    let found: Vec<&Record> = records.iter().filter(is_in_period).collect();
-    assert!(!found.is_empty(), "nothing begins in {period:?}");
-    found
+fn started_in(records: &[Record], period: Range<f64>) -> Vec<&Record> {
+    let is_in_period = |record: &&Record| period.contains(&seconds(record.started_at));
+    let matches: Vec<&Record> = records.iter().filter(is_in_period).collect();
+    assert!(!matches.is_empty(), "nothing begins in {period:?}");
+    matches
 }
 
 fn seconds(time: Time) -> f64 {
@@ -65,31 +65,31 @@ fn seconds(time: Time) -> f64 {
 }
 
 fn latency(record: &Record) -> Duration {
-    record.ended().since(record.begun)
+    record.ended_at().since(record.started_at)
 }
 
 /// A write commits every second, and its notice reaches the follower 12.04 s later. A read at t
 /// needs the last write before t − 10 s, which was U(0, 1 s) earlier. So it waits 2.04 s − U,
 /// whichever key it reads, and is stale if there is only one.
 #[test]
-fn a_read_of_the_past_waits_for_the_time_that_it_has_fixed() {
+fn historical_read_waits_for_fixed_timestamp() {
     for keys in [1, 1000] {
         let text = store("consensus = { leader = 'a', reads.past = '10s', commit_notice = '12s' }")
             .keys(&format!("count = {keys}"))
             .clients("writers", "a", "arrivals.every = '1s', mix.write = 1")
             .clients("readers", "b", "arrivals.poisson = '20/s'");
-        let found = run(&text.text());
+        let result = run(&text.text());
 
-        found.assert_reads("latency", "mean", 1.54);
-        assert!(found.read("latency", "max").value <= 2.04);
-        assert!(keys > 1 || found.read("stale_rate", "rate").value == 1.0);
+        result.assert_reads("latency", "mean", 1.54);
+        assert!(result.read("latency", "max").value <= 2.04);
+        assert!(keys > 1 || result.read("stale_rate", "rate").value == 1.0);
     }
 }
 
 /// The follower is cut off from 30 s to 40 s. From 33 s on, it cannot know the state of 3 s ago,
 /// although nothing is written. These reads end when it has contact again.
 #[test]
-fn a_read_of_the_past_waits_for_contact_with_the_leader() {
+fn historical_read_waits_for_leader_contact() {
     let text = store("consensus = { leader = 'a', reads.past = '3s' }")
         .with("timeout = '20s'")
         .clients("readers", "b", "arrivals.every = '100ms'")
@@ -99,10 +99,13 @@ fn a_read_of_the_past_waits_for_contact_with_the_leader() {
         );
 
     for read in reads(&text) {
-        let begun = seconds(read.begun);
-        let waits = (33.0..40.0).contains(&begun);
-        let ends = if waits { 40.0 } else { begun };
-        assert!((seconds(read.ended()) - ends).abs() < 1e-6, "{read:?}");
+        let started_at = seconds(read.started_at);
+        let waits = (33.0..40.0).contains(&started_at);
+        let expected_end = if waits { 40.0 } else { started_at };
+        assert!(
+            (seconds(read.ended_at()) - expected_end).abs() < 1e-6,
+            "{read:?}"
+        );
     }
 }
 
@@ -112,15 +115,15 @@ fn a_read_of_the_past_waits_for_contact_with_the_leader() {
 /// With 20,000 writes, both have a standard error below 1%.
 #[test]
 #[ignore = "slow"]
-fn a_token_covers_all_keys() {
+fn token_covers_all_keys() {
     for policy in [
         "primary-backup = { primary = 'a', fan_out = 'log', lag = '500ms' }",
         "primary-backup = { primary = 'a', lag = '500ms' }",
         "consensus = { leader = 'a', reads = 'local', commit_notice = '500ms' }",
     ] {
-        let found = run(&with_tokens(store(policy), "b").text());
-        agrees_within(0.03, policy, found.read("latency", "mean"), 0.106_53, 0.0);
-        agrees_within(0.03, policy, found.read("latency", "p90"), 0.394_64, 0.0);
+        let result = run(&with_tokens(store(policy), "b").text());
+        agrees_within(0.03, policy, result.read("latency", "mean"), 0.106_53, 0.0);
+        agrees_within(0.03, policy, result.read("latency", "p90"), 0.394_64, 0.0);
     }
 }
 
@@ -128,7 +131,7 @@ fn a_token_covers_all_keys() {
 /// second. A read at the primary takes over its position, which is that of a write x
 /// before. The next read at the backup waits for this write for max(0, 40 ms − x), and no longer.
 #[test]
-fn a_token_takes_over_the_position_of_the_replica_that_answers() {
+fn token_advances_to_serving_replica_position() {
     let user = "arrivals.every = '1s', sessions = { users = 1, route_change = 1, sticky = true }";
     let text = store(&format!("{LAGGING} }}"))
         .clients("writers", "a", "arrivals.poisson = '10/s', mix.write = 1")
@@ -142,7 +145,7 @@ fn a_token_takes_over_the_position_of_the_replica_that_answers() {
 /// The request reaches the leader after 40 ms. The last commit was U(0, 100 ms) before, and its
 /// notice takes 1.04 s: 40 + 1040 − 50 ms.
 #[test]
-fn a_follower_read_waits_for_the_position_of_the_leader() {
+fn follower_read_waits_for_leader_position() {
     let text = busy_store("consensus = { leader = 'a', reads = 'follower', commit_notice = '1s' }");
     agrees("mean", run(&text.text()).read("latency", "mean"), 1.03);
 }
@@ -150,7 +153,7 @@ fn a_follower_read_waits_for_the_position_of_the_leader() {
 /// The replica loses contact at 20 s. It answers for 10 s more, a sixth of the fault, whether or
 /// not anything is written. Then it sends clients to the leader, which they cannot reach.
 #[test]
-fn a_replica_without_contact_stops_answering_for_all_keys() {
+fn partitioned_replica_stops_serving_all_keys() {
     for policy in [
         "primary-backup = { primary = 'a', fan_out = 'log', bounds.age = '10s' }",
         "consensus = { leader = 'a', reads = 'local', bounds.age = '10s' }",
@@ -161,9 +164,9 @@ fn a_replica_without_contact_stops_answering_for_all_keys() {
             let reads = reads(&text.with("timeout = '100ms'").table("fault.cut", fault));
 
             let has_failed = |read: &&Record| read.failure().is_some();
-            assert!(!begun_in(&reads, 0.0..30.0).iter().any(has_failed));
-            assert!(begun_in(&reads, 30.0..80.0).iter().all(has_failed));
-            assert!(!begun_in(&reads, 81.0..120.0).iter().any(has_failed));
+            assert!(!started_in(&reads, 0.0..30.0).iter().any(has_failed));
+            assert!(started_in(&reads, 30.0..80.0).iter().all(has_failed));
+            assert!(!started_in(&reads, 81.0..120.0).iter().any(has_failed));
         }
     }
 }
@@ -172,11 +175,11 @@ fn a_replica_without_contact_stops_answering_for_all_keys() {
 /// newest, or the newest one that is 300 ms old. These were applied 500 ms or 300 ms ago, plus
 /// U(0, 100 ms).
 #[test]
-fn a_read_beyond_the_bounds_waits_for_what_they_required_at_its_arrival() {
+fn bounded_read_waits_for_position_fixed_on_arrival() {
     for (bound, mean) in [("versions = 5", 0.49), ("age = '300ms'", 0.69)] {
         let policy = format!("{LAGGING}, bounds = {{ {bound}, waits = 'reader' }} }}");
-        let found = run(&busy_store(&policy).text());
-        agrees(bound, found.read("latency", "mean"), mean);
+        let result = run(&busy_store(&policy).text());
+        agrees(bound, result.read("latency", "mean"), mean);
     }
 }
 
@@ -186,16 +189,16 @@ fn a_read_beyond_the_bounds_waits_for_what_they_required_at_its_arrival() {
 fn throttled_writers_do_not_starve() {
     for bound in ["versions = 1", "age = '300ms'"] {
         let policy = format!("{LAGGING}, bounds = {{ {bound}, waits = 'writer' }} }}");
-        let found = run(&busy_store(&policy).trials(1).text());
+        let result = run(&busy_store(&policy).trials(1).text());
 
-        assert!(found.write("latency", "mean").value > 0.3, "{bound}");
-        assert!(found.write("latency", "max").value <= 1.04, "{bound}");
+        assert!(result.write("latency", "mean").value > 0.3, "{bound}");
+        assert!(result.write("latency", "max").value <= 1.04, "{bound}");
     }
 }
 
 /// The backup lacks each write for 1.04 s, but answers without it for only 300 ms.
 #[test]
-fn old_values_are_served_for_as_long_as_the_bounds_allow() {
+fn age_bound_caps_staleness() {
     let text = busy_store(&format!("{LAGGING}, bounds.age = '300ms' }}")).trials(1);
     let text = text.visibility("delays = [], writes = 1");
     let longest = run(&text.text()).read("staleness", "max").value;
@@ -206,7 +209,7 @@ fn old_values_are_served_for_as_long_as_the_bounds_allow() {
 /// primary again. From then on no read waits longer than the lag, although tokens and bounds refer
 /// to lost writes.
 #[test]
-fn nobody_waits_for_lost_writes() {
+fn reads_do_not_wait_for_lost_writes() {
     let lost_disk = "what.site-down = { at = 'a', disk = 'lost' }, for = '2s'";
     for (failover, fault) in [
         (
@@ -228,7 +231,7 @@ fn nobody_waits_for_lost_writes() {
             .table("fault.f", &format!("start = '30s', {fault}"));
 
         assert!(trial(&text.text()).namespaces[0].lost_writes > 0, "{fault}");
-        for read in begun_in(&reads(&text), 32.5..120.0) {
+        for read in started_in(&reads(&text), 32.5..120.0) {
             assert!(latency(read).as_secs_f64() < 1.05, "{fault}: {read:?}");
         }
     }
@@ -237,7 +240,7 @@ fn nobody_waits_for_lost_writes() {
 /// A primary that is cut off does not know that it has been replaced. It answers its own users at
 /// once, whose tokens name writes that will be lost, and later follows the new log.
 #[test]
-fn a_replaced_primary_satisfies_its_own_tokens_and_bounds() {
+fn deposed_primary_satisfies_own_tokens_and_bounds() {
     let policy = format!("{LAGGING}, promote_after = '2s', bounds.age = '5s' }}");
     let text = with_tokens(store(&policy), "a").writers("b", "10/s").table(
         "fault.cut",
@@ -245,10 +248,10 @@ fn a_replaced_primary_satisfies_its_own_tokens_and_bounds() {
     );
     let reads = reads(&text);
 
-    for read in begun_in(&reads, 0.0..50.0) {
+    for read in started_in(&reads, 0.0..50.0) {
         assert_eq!(latency(read), Duration::ZERO, "{read:?}");
     }
-    for read in begun_in(&reads, 60.0..120.0) {
+    for read in started_in(&reads, 60.0..120.0) {
         assert!(latency(read).as_secs_f64() < 1.05, "{read:?}");
     }
 }
@@ -259,12 +262,12 @@ fn a_replaced_primary_satisfies_its_own_tokens_and_bounds() {
 /// the log that is never filled, would last until the end of the trial or the timeout.
 #[test]
 #[ignore = "slow"]
-fn no_latency_grows_with_the_duration() {
+fn latency_does_not_grow_with_duration() {
     let scenarios = Scenarios::any_policy()
         .policies(&[
             policy::bounded_backups,
             policy::bounded_followers,
-            |context| policy::primary_backup_with(context, ALL_MODES, ReadFrom::Nearest),
+            |context| policy::primary_backup_with(context, ALL_MODES, ReadSource::Nearest),
             |context| {
                 policy::consensus_with(context, &[Reads::Local, Reads::Follower, Reads::Past])
             },
@@ -311,9 +314,9 @@ fn no_latency_grows_with_the_duration() {
 }
 
 /// In seconds, among the operations that begin after 30 s. None of them may fail.
-fn mean_latency_after_faults(sample: &Sample, duration: &str) -> f64 {
+fn mean_latency_after_faults(sample: &GeneratedScenario, duration: &str) -> f64 {
     let records = operations(sample.with(&format!("duration = '{duration}'")).case());
-    let late = begun_in(&records, 30.0..f64::INFINITY);
+    let late = started_in(&records, 30.0..f64::INFINITY);
 
     let mut sum = 0.0;
     for record in &late {

@@ -5,7 +5,7 @@ use indoc::{formatdoc, indoc};
 use edgelag_test_support::lab::{self, TRIALS, agrees_within, try_load};
 
 /// An application at `a1`. Each of 100 keys is written 0.1 times per second.
-fn application(namespace: &str) -> String {
+fn scenario_with(settings: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
         warmup = '10s'
@@ -16,16 +16,16 @@ fn application(namespace: &str) -> String {
         [namespace.kv]
         keys.count = 100
         replicas = ['a1', 'a2', 'a3', 'b1', 'b2']
-        {namespace}
+        {settings}
     "}
 }
 
 /// A read asks one of the three replicas of its region, so two in three take a round trip. Among
 /// all five replicas, it would be four in five.
 #[test]
-fn random_reads_stay_in_their_region() {
+fn random_reads_stay_in_region() {
     for scope in ["local", "each"] {
-        let found = lab::run(&application(&formatdoc! {"
+        let result = lab::run(&scenario_with(&formatdoc! {"
             [namespace.kv.replication.quorum]
             r = 1
             w = 1
@@ -33,7 +33,7 @@ fn random_reads_stay_in_their_region() {
             scope = '{scope}'
             regions = [['a1', 'a2', 'a3'], ['b1', 'b2']]"}));
 
-        let mean = found.read("latency", "mean");
+        let mean = result.read("latency", "mean");
         agrees_within(0.02, scope, mean, 2.0 / 3.0 * 0.01, 0.0);
     }
 }
@@ -41,25 +41,27 @@ fn random_reads_stay_in_their_region() {
 /// The replica of the application applies its own writes 1 s late. So a read is stale if its key
 /// was written in the last second, and a write does not wait.
 #[test]
-fn a_primary_with_a_replay_lag_misses_its_own_writes() {
-    let found = lab::run(&application("replication.multi-primary.replay_lag = '1s'"));
+fn primary_with_replay_lag_misses_own_writes() {
+    let result = lab::run(&scenario_with(
+        "replication.multi-primary.replay_lag = '1s'",
+    ));
 
     let expected = 1.0 - (-0.1_f64).exp();
     agrees_within(
         0.06,
         "stale",
-        found.read("stale_rate", "rate"),
+        result.read("stale_rate", "rate"),
         expected,
         0.0,
     );
-    assert_eq!(found.write("latency", "p99").value, 0.0);
+    assert_eq!(result.write("latency", "p99").value, 0.0);
 }
 
 /// Two writes a second, each to a key of its own, are applied after 5 s. When the disk is lost at
 /// 10 s, 10 writes are applied and 10 only accepted; all 20 are lost, in each of two trials.
 #[test]
-fn an_accepted_write_is_lost_with_its_disk_before_it_is_applied() {
-    let found = lab::run(indoc! {"
+fn disk_loss_drops_unapplied_writes() {
+    let result = lab::run(indoc! {"
         trials = 2
         start = 'cold'
         warmup = '0s'
@@ -79,13 +81,13 @@ fn an_accepted_write_is_lost_with_its_disk_before_it_is_applied() {
         start = '10s'
         for = '1s'"});
 
-    let lost = found.write("lost_writes", "rate");
+    let lost = result.write("lost_writes", "rate");
     assert_eq!((lost.value * lost.n as f64).round(), 2.0 * 20.0);
 }
 
 /// Both would build on the applied value, which lacks the latest writes.
 #[test]
-fn a_replay_lag_excludes_merging_and_atomic_updates() {
+fn replay_lag_rejects_merging_and_atomic_updates() {
     for (setting, message) in [
         (
             "conflicts = 'counter'",
@@ -96,7 +98,7 @@ fn a_replay_lag_excludes_merging_and_atomic_updates() {
             "`at-owner` needs one replica that orders all writes",
         ),
     ] {
-        let text = application(&format!(
+        let text = scenario_with(&format!(
             "replication.multi-primary.replay_lag = '1s'\n{setting}"
         ));
         let text = text.replace("['a1', 'a2', 'a3', 'b1', 'b2']", "['a1']");
@@ -110,16 +112,24 @@ fn a_replay_lag_excludes_merging_and_atomic_updates() {
 #[test]
 #[ignore = "slow"]
 fn writes_can_time_out_before_reads() {
-    for (timeouts, reads, writes) in [
+    for (timeouts, read_availability, write_availability) in [
         ("write_timeout = '5ms'", 1.0, 0.0),
         ("timeout = '1s'\nwrite_timeout = '5ms'", 1.0, 0.0),
         ("timeout = '1s'\nwrite_timeout = '15ms'", 1.0, 1.0),
         ("timeout = '5ms'\nwrite_timeout = '1s'", 0.0, 0.0),
     ] {
         let namespace = format!("replication.quorum = {{ r = 2, w = 2 }}\n{timeouts}");
-        let found = lab::run(&application(&namespace));
+        let result = lab::run(&scenario_with(&namespace));
 
-        assert_eq!(found.availability("read").value, reads, "{timeouts}");
-        assert_eq!(found.availability("write").value, writes, "{timeouts}");
+        assert_eq!(
+            result.availability("read").value,
+            read_availability,
+            "{timeouts}"
+        );
+        assert_eq!(
+            result.availability("write").value,
+            write_availability,
+            "{timeouts}"
+        );
     }
 }

@@ -5,18 +5,18 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_stats::Estimate;
+use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{agrees_within, run};
 
 const SLACK: f64 = 0.003;
 
 #[track_caller]
-fn agrees(what: &str, estimate: Estimate, expected: f64) {
-    agrees_within(0.05, what, estimate, expected, SLACK);
+fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
+    agrees_within(0.05, label, estimate, expected, SLACK);
 }
 
 /// The primary `a` and four backups, for 100 s. A promotion takes 10 s. `rest` has further tables.
-fn cluster(policy: &str, rest: &str) -> String {
+fn cluster(policy: &str, extra_tables: &str) -> String {
     format!(
         "trials = 20
         duration = '100s'
@@ -31,7 +31,7 @@ fn cluster(policy: &str, rest: &str) -> String {
         fan_out = 'log'
         promote_after = '10s'
         {policy}
-        {rest}"
+        {extra_tables}"
     )
 }
 
@@ -47,7 +47,7 @@ fn client(name: &str, at: &str, mix: &str) -> String {
 }
 
 /// Cuts `a` and its backup `b` off from 10 s on.
-fn split(seconds: u32) -> String {
+fn partition(seconds: u32) -> String {
     formatdoc! {"
         [fault.split]
         what.partition.at = ['a', 'b']
@@ -60,7 +60,7 @@ fn split(seconds: u32) -> String {
 /// waits for less than its timeout, and finds its user's write. Only the read-backs that still wait
 /// when the split ends with the trial lose theirs: those of the last 90 ms of 100 s.
 #[test]
-fn a_token_holds_on_the_old_side() {
+fn token_holds_on_old_primary_side() {
     let users = indoc! {"
         [namespace.db.token]
         when_behind = 'wait'
@@ -72,21 +72,21 @@ fn a_token_holds_on_the_old_side() {
     "};
 
     for other_side in [String::new(), client("others", "'c'", "write = 1")] {
-        let rest = format!("{users}{other_side}{}", split(1000));
-        let found = run(&cluster("lag = '100ms'", &rest));
+        let extra_tables = format!("{users}{other_side}{}", partition(1000));
+        let result = run(&cluster("lag = '100ms'", &extra_tables));
 
-        let missed = found.missed_own_writes();
+        let missed = result.missed_own_writes();
         assert!(missed.value < 2.0 * 0.0009, "{missed:?}");
-        agrees("answered", found.availability("read"), 1.0);
+        assert_agrees("answered", result.availability("read"), 1.0);
     }
 }
 
 /// The primary fails at 30 s with 10 s of writes that no backup has. Reads go to the primary, which
 /// has all other writes, so none of them waits. Those of the lost writes are stale.
 #[test]
-fn no_token_waits_for_a_lost_write() {
+fn token_does_not_wait_for_lost_write() {
     for covers in ["log", "key"] {
-        let rest = client("users", "'b'", "write = 0.02, read = 0.98")
+        let extra_tables = client("users", "'b'", "write = 0.02, read = 0.98")
             + &formatdoc! {"
                 sessions.users = 1
                 [namespace.db.token]
@@ -97,10 +97,13 @@ fn no_token_waits_for_a_lost_write() {
                 start = '30s'
                 for = '1000s'
             "};
-        let found = run(&cluster("lag = '10s'\nread_from = 'primary'", &rest));
+        let result = run(&cluster(
+            "lag = '10s'\nread_from = 'primary'",
+            &extra_tables,
+        ));
 
-        assert_eq!(found.read("waiting_reads", "rate").value, 0.0, "{covers}");
-        assert!(found.read("stale_rate", "rate").value > 0.01, "{covers}");
+        assert_eq!(result.read("waiting_reads", "rate").value, 0.0, "{covers}");
+        assert!(result.read("stale_rate", "rate").value > 0.01, "{covers}");
     }
 }
 
@@ -108,23 +111,23 @@ fn no_token_waits_for_a_lost_write() {
 /// nothing of the writes on the other side.
 #[test]
 #[ignore = "slow"]
-fn a_backup_on_the_old_side_is_within_its_bounds() {
-    let rest = client("users", "'b'", "write = 0.2, read = 0.8")
+fn backup_on_old_primary_side_stays_within_bounds() {
+    let extra_tables = client("users", "'b'", "write = 0.2, read = 0.8")
         + &client("others", "'c'", "write = 1")
-        + &split(1000);
+        + &partition(1000);
 
     for limit in ["age = '2s'", "versions = 10"] {
         let policy = format!("bounds = {{ {limit}, waits = 'reader' }}");
-        let found = run(&cluster(&policy, &rest));
-        agrees("answered", found.availability("read"), 1.0);
+        let result = run(&cluster(&policy, &extra_tables));
+        assert_agrees("answered", result.availability("read"), 1.0);
     }
 }
 
 /// The primary is down from 10 s on, and replaced at 20 s. Only the writes of these 10 s fail.
 #[test]
 #[ignore = "slow"]
-fn throttled_writers_do_not_wait_for_the_former_primary() {
-    let rest = client("users", "'b'", "write = 1")
+fn throttled_writers_do_not_wait_for_old_primary() {
+    let extra_tables = client("users", "'b'", "write = 1")
         + indoc! {"
             [fault.down]
             what.site-down.at = ['a']
@@ -134,8 +137,8 @@ fn throttled_writers_do_not_wait_for_the_former_primary() {
 
     for limit in ["age = '2s'", "versions = 10"] {
         let policy = format!("bounds = {{ {limit}, waits = 'writer' }}");
-        let found = run(&cluster(&policy, &rest));
-        agrees("answered", found.availability("write"), 0.9);
+        let result = run(&cluster(&policy, &extra_tables));
+        assert_agrees("answered", result.availability("write"), 0.9);
     }
 }
 
@@ -145,8 +148,8 @@ fn throttled_writers_do_not_wait_for_the_former_primary() {
 #[test]
 #[ignore = "slow"]
 fn lost_writes_supersede_nothing() {
-    let rest = client("users", "['a', 'c']", "write = 1")
-        + &split(60)
+    let extra_tables = client("users", "['a', 'c']", "write = 1")
+        + &partition(60)
         + indoc! {"
             [namespace.db.conflicts]
             clock = { skew.normal = '1ms' }
@@ -155,8 +158,8 @@ fn lost_writes_supersede_nothing() {
             start = '0s'
             for = '1000s'
         "};
-    let found = run(&cluster("", &rest));
+    let result = run(&cluster("", &extra_tables));
 
-    agrees("superseded", found.write("superseded_writes", "rate"), 0.0);
-    agrees("lost", found.write("lost_writes", "rate"), 60.0 / 190.0);
+    assert_agrees("superseded", result.write("superseded_writes", "rate"), 0.0);
+    assert_agrees("lost", result.write("lost_writes", "rate"), 60.0 / 190.0);
 }

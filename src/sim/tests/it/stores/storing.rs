@@ -7,7 +7,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::{ReplicaChange, StepKind};
 use edgelag_test_support::generator::part::{fields, set};
-use edgelag_test_support::generator::{Feature, Sample, Scenarios, policy};
+use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios, policy};
 
 const DELAY: Duration = Duration::from_millis(700);
 
@@ -45,36 +45,41 @@ fn with_slow_disk() -> Scenarios {
 }
 
 /// Leaves out what a new leader takes over, which is part of the time of the failover.
-fn arrivals(sample: &Sample) -> Vec<Arrival> {
+fn arrivals(sample: &GeneratedScenario) -> Vec<Arrival> {
     let case = sample.case();
-    let at = &case.namespaces[0].placement.at;
+    let locations = &case.namespaces[0].placement.at;
     let traced = trace_trial(case, 0, NamespaceIx(0), KeyId(0)).expect("no queue overflows");
 
     let mut issued = BTreeMap::new();
     let mut served = BTreeMap::new();
     let mut arrivals: Vec<Arrival> = Vec::new();
     for step in traced.trace.steps {
-        match step.what {
+        match step.kind {
             StepKind::Issued { at, version, .. } => {
                 issued.insert(version, (at, step.at));
             }
-            StepKind::Applied { replica, held } => {
+            StepKind::Applied {
+                replica,
+                stored_version: held,
+            } => {
                 if served.insert(replica, held) != Some(held)
-                    && let Some(&(coordinator, accepted)) = issued.get(&held)
+                    && let Some(&(coordinator, accepted_at)) = issued.get(&held)
                 {
                     arrivals.push(Arrival {
-                        replica: at[replica],
+                        replica: locations[replica],
                         at: step.at,
                         coordinator,
-                        age: step.at.since(accepted),
+                        age: step.at.since(accepted_at),
                     });
                 }
             }
             StepKind::Changed {
                 replica,
-                change: ReplicaChange::Leads,
+                change: ReplicaChange::Elected,
             } => {
-                arrivals.retain(|it| (it.replica, it.at) != (at[replica], step.at));
+                arrivals.retain(|arrival| {
+                    (arrival.replica, arrival.at) != (locations[replica], step.at)
+                });
             }
             _ => {}
         }
@@ -83,7 +88,7 @@ fn arrivals(sample: &Sample) -> Vec<Arrival> {
 }
 
 #[test]
-fn no_replica_serves_a_version_before_storing_it() {
+fn replica_stores_version_before_serving_it() {
     let mut checked = 0;
     with_slow_disk().check(200, |sample| {
         let slow = sample.case().stations[0].at;
@@ -101,11 +106,12 @@ fn no_replica_serves_a_version_before_storing_it() {
 }
 
 #[test]
-fn every_replica_that_stores_a_write_is_charged_for_it() {
+fn stored_writes_count_toward_busy_time() {
     with_slow_disk().check(200, |sample| {
         let case = sample.case();
-        let is_counted =
-            |it: &&Arrival| it.replica == case.stations[0].at && it.at <= case.duration;
+        let is_counted = |arrival: &&Arrival| {
+            arrival.replica == case.stations[0].at && arrival.at <= case.duration
+        };
         let stored = arrivals(sample).iter().filter(is_counted).count() as u128;
 
         let charged = sample.trial().stations[0].busy / u128::from(DELAY.as_nanos());
@@ -114,8 +120,8 @@ fn every_replica_that_stores_a_write_is_charged_for_it() {
 }
 
 #[test]
-fn no_write_reaches_a_replica_sooner_than_its_lag_allows() {
-    let policies: [(policy::Policy, &str); 3] = [
+fn writes_never_arrive_before_lag_elapses() {
+    let policies: [(policy::PolicyStrategy, &str); 3] = [
         (policy::primary_backup, "primary-backup"),
         (policy::multi_primary, "multi-primary"),
         (policy::consensus, "consensus"),
@@ -140,7 +146,7 @@ fn no_write_reaches_a_replica_sooner_than_its_lag_allows() {
 
             for arrival in arrivals(&sample)
                 .iter()
-                .filter(|it| it.replica != it.coordinator)
+                .filter(|arrival| arrival.replica != arrival.coordinator)
             {
                 assert!(arrival.age >= DELAY, "{arrival:?}");
                 checked += 1;
@@ -152,7 +158,7 @@ fn no_write_reaches_a_replica_sooner_than_its_lag_allows() {
 
 /// At half of its limit, a bucket of 60 is empty with a probability of about e^(−1.26 × 60).
 #[test]
-fn a_steady_load_at_half_of_a_quota_is_not_throttled() {
+fn steady_load_at_half_quota_is_not_throttled() {
     let scenarios = Scenarios::any_policy()
         .without("client.users.arrivals")
         .without("client.users.mix")

@@ -2,26 +2,26 @@
 //! the whole trial.
 
 use edgelag_sim::inspect::trace_trial;
-use edgelag_sim::{Record, Step, StepKind, trace_key};
+use edgelag_sim::{Record, StepKind, TraceStep, trace_key};
 use edgelag_test_support::fixtures::tracing::with_outages_and_caches;
-use edgelag_test_support::generator::{Feature, Sample, Scenarios};
+use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
 use super::popular_key;
 
 /// Whether a read ends in this step, with or without success.
-fn ends_a_read(step: &Step) -> bool {
+fn completes_read(step: &TraceStep) -> bool {
     matches!(
-        step.what,
-        StepKind::Answered { .. } | StepKind::Failed { .. }
+        step.kind,
+        StepKind::ReadCompleted { .. } | StepKind::Failed { .. }
     )
 }
 
 /// What an operation has done.
-fn result_of(record: &Record) -> String {
+fn format_record(record: &Record) -> String {
     let Record {
         location,
         kind,
-        begun,
+        started_at: begun,
         state,
         ..
     } = record;
@@ -30,22 +30,23 @@ fn result_of(record: &Record) -> String {
 
 /// Compares the trace of one of the most popular keys, and the results of its operations. Returns
 /// the number of compared reads if reads of other keys were left out.
-fn assert_same_as_whole_trial(sample: &Sample) -> usize {
+fn assert_matches_full_trial(sample: &GeneratedScenario) -> usize {
     let case = sample.case();
     let (namespace, key) = popular_key(sample);
-    let whole = trace_trial(case, 0, namespace, key).expect("nothing waits");
-    let alone = trace_key(case, 0, namespace, key).expect("nothing waits");
-    assert_eq!(format!("{:?}", alone.trace), format!("{:?}", whole.trace));
+    let full = trace_trial(case, 0, namespace, key).expect("nothing waits");
+    let isolated = trace_key(case, 0, namespace, key).expect("nothing waits");
+    assert_eq!(format!("{:?}", isolated.trace), format!("{:?}", full.trace));
 
-    let alone_results: Vec<String> = alone.history.records.iter().map(result_of).collect();
-    let whole_results: Vec<String> = whole
+    let isolated_results: Vec<String> =
+        isolated.history.records.iter().map(format_record).collect();
+    let full_results: Vec<String> = full
         .history
         .records
         .iter()
         .filter(|record| record.namespace == namespace && record.key == key)
-        .map(result_of)
+        .map(format_record)
         .collect();
-    assert_eq!(alone_results, whole_results);
+    assert_eq!(isolated_results, full_results);
 
     let keys: usize = case
         .namespaces
@@ -53,8 +54,8 @@ fn assert_same_as_whole_trial(sample: &Sample) -> usize {
         .map(|namespace| namespace.catalog.count())
         .sum();
     if case.keys_are_independent() && keys > 1 {
-        let steps = &whole.trace.steps;
-        steps.iter().filter(|step| ends_a_read(step)).count()
+        let steps = &full.trace.steps;
+        steps.iter().filter(|step| completes_read(step)).count()
     } else {
         0
     }
@@ -63,19 +64,19 @@ fn assert_same_as_whole_trial(sample: &Sample) -> usize {
 /// Random caches with many simultaneous events, and without updates.
 #[test]
 #[ignore = "slow"]
-fn one_key_behaves_as_in_the_whole_trial_in_any_cache() {
+fn single_key_matches_full_trial_for_any_cache() {
     let mut compared = 0;
     Scenarios::simultaneous_events()
-        .check(80, |sample| compared += assert_same_as_whole_trial(sample));
+        .check(80, |sample| compared += assert_matches_full_trial(sample));
     assert!(compared > 1_000, "{compared}");
 }
 
 /// Random policies, with updates, whose writes depend on reads.
 #[test]
-fn one_key_behaves_as_in_the_whole_trial_under_any_policy() {
+fn single_key_matches_full_trial_for_any_policy() {
     let scenarios = with_outages_and_caches().sometimes(Feature::Outages, 25);
 
     let mut compared = 0;
-    scenarios.check(160, |sample| compared += assert_same_as_whole_trial(sample));
+    scenarios.check(160, |sample| compared += assert_matches_full_trial(sample));
     assert!(compared > 1_000, "{compared}");
 }

@@ -4,15 +4,15 @@ use serde_json::{Value, json};
 
 use edgelag_teach::playground::{Lesson, Prediction, lessons};
 
-use super::{ask, lesson};
+use super::{lesson, send_request};
 
 fn predict(lesson: &Lesson, prediction: f64) -> Value {
-    ask(&json!({ "request": "predict", "lesson": lesson.name, "prediction": prediction }))
+    send_request(&json!({ "request": "predict", "lesson": lesson.name, "prediction": prediction }))
 }
 
 /// By hand. The answers are 63 ms, 76%, 117 s, 80%, 63% and 6.6%.
 #[test]
-fn close_means_close() {
+fn grades_predictions_by_closeness() {
     let examples = [
         (1, 64.0, "Right"),
         (1, 70.0, "Close"),
@@ -33,12 +33,12 @@ fn close_means_close() {
         (6, 7.5, "Close"),
     ];
 
-    for (number, prediction, verdict) in examples {
+    for (number, prediction, grade) in examples {
         let lesson = lesson(number);
-        let said = lesson.result.unit.write(prediction);
+        let prediction_text = lesson.result.unit.format(prediction);
         assert_eq!(
             predict(lesson, prediction)["heading"],
-            format!("{verdict}: you predicted {said}."),
+            format!("{grade}: you predicted {prediction_text}."),
             "lesson {number}"
         );
     }
@@ -47,7 +47,7 @@ fn close_means_close() {
 /// The result is right, and each common mistake gets its own explanation, in all its range.
 #[test]
 #[ignore = "slow"]
-fn each_number_gets_the_feedback_that_was_written_for_it() {
+fn numeric_predictions_get_matching_feedback() {
     for lesson in lessons() {
         let Prediction::Number { mistakes } = &lesson.prediction else {
             continue;
@@ -68,32 +68,35 @@ fn each_number_gets_the_feedback_that_was_written_for_it() {
 }
 
 #[test]
-fn one_option_is_right_and_the_others_lead_to_it() {
+fn choice_feedback_names_single_correct_option() {
     for lesson in lessons() {
         let Prediction::Choice(options) = &lesson.prediction else {
             continue;
         };
-        let right: Vec<_> = options
+        let correct_options: Vec<_> = options
             .iter()
-            .filter(|it| it.wrong_because.is_none())
+            .filter(|option| option.wrong_because.is_none())
             .collect();
-        assert_eq!(right.len(), 1, "{}", lesson.name);
+        assert_eq!(correct_options.len(), 1, "{}", lesson.name);
 
         for (position, option) in (0u8..).zip(options) {
             let feedback = predict(lesson, position.into());
-            assert_eq!(feedback["grade"] == "right", option == right[0]);
-            assert!(feedback.to_string().contains(&right[0].text), "{feedback}");
+            assert_eq!(feedback["grade"] == "right", option == correct_options[0]);
+            assert!(
+                feedback.to_string().contains(&correct_options[0].text),
+                "{feedback}"
+            );
         }
     }
 }
 
 #[test]
-fn impossible_predictions_are_refused() {
+fn rejects_invalid_predictions() {
     for (number, prediction) in [(1, -1.0), (5, 101.0), (4, 3.0), (4, 0.5), (4, -1.0)] {
-        let answer = predict(lesson(number), prediction);
-        assert!(answer["failure"].is_string(), "{number}: {answer}");
+        let response = predict(lesson(number), prediction);
+        assert!(response["failure"].is_string(), "{number}: {response}");
     }
 
-    let unknown = ask(&json!({ "request": "predict", "lesson": "99", "prediction": 1 }));
+    let unknown = send_request(&json!({ "request": "predict", "lesson": "99", "prediction": 1 }));
     assert_eq!(unknown["failure"], "there is no lesson `99`");
 }

@@ -5,13 +5,14 @@ use serde_json::{Value, json};
 use edgelag_scenario::{Setting, load};
 use edgelag_teach::playground::{Control, Lesson, lessons};
 
-use super::{ask, lesson, run};
+use super::{lesson, run, send_request};
 
 /// Presses one button of each control.
 fn attempt(lesson: &Lesson, choices: &[&str]) -> Value {
-    let outcome = ask(&json!({ "request": "try", "lesson": lesson.name, "choices": choices }));
-    assert!(outcome["failure"].is_null(), "{}: {outcome}", lesson.name);
-    outcome
+    let response =
+        send_request(&json!({ "request": "try", "lesson": lesson.name, "choices": choices }));
+    assert!(response["failure"].is_null(), "{}: {response}", lesson.name);
+    response
 }
 
 fn labels(lesson: &Lesson, label: fn(&Control) -> &str) -> Vec<&str> {
@@ -20,7 +21,7 @@ fn labels(lesson: &Lesson, label: fn(&Control) -> &str) -> Vec<&str> {
 
 #[test]
 #[ignore = "slow"]
-fn the_controls_reach_a_solution_and_do_not_start_at_one() {
+fn tasks_start_unsolved_and_are_solvable() {
     for lesson in lessons() {
         let start = attempt(lesson, &labels(lesson, |control| &control.start));
         assert_eq!(start["is_solved"], false, "{}", lesson.name);
@@ -40,11 +41,11 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
         let thresholds = start["thresholds"].as_array().unwrap();
         assert_eq!(thresholds.len(), lesson.thresholds.len(), "{}", lesson.name);
         for threshold in thresholds {
-            let is_worded = lesson
+            let has_lesson_label = lesson
                 .thresholds
                 .values()
                 .any(|label| threshold["label"] == **label);
-            assert!(is_worded, "{}: {threshold}", lesson.name);
+            assert!(has_lesson_label, "{}: {threshold}", lesson.name);
         }
         let has_other_threshold = ["01", "11"].contains(&&lesson.name[..2]);
         if !has_other_threshold {
@@ -61,10 +62,12 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
 /// Otherwise the texts would describe one run, and the task would begin with another.
 #[test]
 #[ignore = "slow"]
-fn the_controls_start_at_the_settings_of_the_story() {
+fn initial_controls_match_scenario() {
     for lesson in lessons() {
         let controls = lesson.controls.iter();
-        let settings: Vec<String> = controls.map(|it| it.setting(&it.start).unwrap()).collect();
+        let settings: Vec<String> = controls
+            .map(|control| control.setting(&control.start).unwrap())
+            .collect();
         let settings: Vec<&str> = settings.iter().map(String::as_str).collect();
 
         let estimates = |settings| {
@@ -78,7 +81,7 @@ fn the_controls_start_at_the_settings_of_the_story() {
 }
 
 #[test]
-fn every_button_gives_a_valid_scenario() {
+fn every_choice_yields_valid_scenario() {
     let no_files = |_: &str| Err("a lesson names no files".to_owned());
 
     for lesson in lessons() {
@@ -97,7 +100,7 @@ fn every_button_gives_a_valid_scenario() {
 
 /// A student never sees a key of a scenario, let alone types one.
 #[test]
-fn no_text_for_students_has_a_key_or_code() {
+fn student_text_has_no_keys_or_code() {
     for lesson in lessons() {
         let texts = [
             &lesson.story,
@@ -117,7 +120,7 @@ fn no_text_for_students_has_a_key_or_code() {
 /// Expected: what the hints and summaries say about these settings.
 #[test]
 #[ignore = "slow"]
-fn shortcuts_miss_a_threshold_and_second_ways_do_not() {
+fn shortcuts_fail_and_alternative_solutions_pass() {
     let attempts: [(usize, &[&str], bool); 17] = [
         (1, &["2"], false),
         (2, &["3", "1"], false),
@@ -139,21 +142,22 @@ fn shortcuts_miss_a_threshold_and_second_ways_do_not() {
     ];
 
     for (number, choices, solves) in attempts {
-        let outcome = attempt(lesson(number), choices);
-        assert_eq!(outcome["is_solved"], solves, "{number}: {choices:?}");
+        let response = attempt(lesson(number), choices);
+        assert_eq!(response["is_solved"], solves, "{number}: {choices:?}");
     }
 }
 
 /// Returns the operation that a lesson's replay features for this scenario text.
 fn featured_operation(lesson: &Lesson, text: &str) -> Value {
-    let recording = ask(&json!({ "request": "record", "name": lesson.name, "text": text }));
+    let recording =
+        send_request(&json!({ "request": "record", "name": lesson.name, "text": text }));
     let position = recording["featured"].as_u64().expect(lesson.name);
     recording["operations"][usize::try_from(position).unwrap()].clone()
 }
 
 #[test]
 #[ignore = "slow"]
-fn each_solution_replays_the_same_read_and_it_is_fresh() {
+fn solution_makes_featured_read_fresh() {
     for lesson in lessons().iter().filter(|lesson| lesson.moments.is_some()) {
         let solution = attempt(lesson, &labels(lesson, |control| &control.solution));
         let before = featured_operation(lesson, lesson.scenario);
@@ -167,7 +171,7 @@ fn each_solution_replays_the_same_read_and_it_is_fresh() {
 }
 
 #[test]
-fn each_map_says_what_it_follows() {
+fn every_map_has_subject() {
     for lesson in lessons() {
         let has_map = lesson.moments.is_some();
         assert_eq!(lesson.map_subject.is_some(), has_map, "{}", lesson.name);
@@ -175,16 +179,19 @@ fn each_map_says_what_it_follows() {
 }
 
 #[test]
-fn unknown_buttons_are_refused() {
+fn rejects_unknown_choices() {
     for choices in [json!([]), json!(["7 s"])] {
         let request = json!({ "request": "try", "lesson": lesson(5).name, "choices": choices });
-        assert_eq!(ask(&request)["failure"], "`TTL` has no such choice");
+        assert_eq!(
+            send_request(&request)["failure"],
+            "`TTL` has no such choice"
+        );
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_chart_of_lesson_6_says_that_the_script_is_gone() {
+fn lesson_6_chart_shows_missing_script() {
     let chart = attempt(lesson(6), &["10 min", "1 min"])["chart"].to_string();
     assert!(
         chart.contains("reads scripts") && chart.contains("is gone"),

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use edgelag_test_support::repository::root;
 
-use super::{QUICKSTART, ask, request_to_explain};
+use super::{QUICKSTART, explain_request, send_request};
 
 /// Answers each line of the standard input with a line.
 const SCRIPT: &str = r#"
@@ -28,7 +28,7 @@ WebAssembly.instantiate(engine, {}).then(({ instance }) => {
 "#;
 
 /// The responses of the browser engine, run by Node.js.
-fn ask_wasm(requests: &[Value]) -> Vec<Value> {
+fn send_to_wasm(requests: &[Value]) -> Vec<Value> {
     let mut node = Command::new("node")
         .args(["-e", SCRIPT])
         .current_dir(root())
@@ -44,14 +44,14 @@ fn ask_wasm(requests: &[Value]) -> Vec<Value> {
     drop(input);
 
     let output = node.wait_with_output().expect("Node.js ends");
-    let answers = String::from_utf8(output.stdout).expect("answers are UTF-8");
-    answers
+    let responses = String::from_utf8(output.stdout).expect("answers are UTF-8");
+    responses
         .lines()
         .map(|line| serde_json::from_str(line).expect("answers are JSON"))
         .collect()
 }
 
-fn request_to_run(name: &str, trials: u32) -> Value {
+fn run_request(name: &str, trials: u32) -> Value {
     let text = std::fs::read_to_string(root().join(format!("scenarios/{name}.toml"))).unwrap();
     let files = ["summary.csv", "latency.csv", "report.html"];
     json!({ "request": "run", "name": name, "text": text, "trials": trials, "files": files })
@@ -62,15 +62,15 @@ fn request_to_run(name: &str, trials: u32) -> Value {
 /// which nearly always hides that. The engine gets no imports, so it fails if it needs any.
 #[test]
 #[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
-fn before_release_the_engine_for_browsers_gives_the_same_results() {
-    let mut comparison = request_to_run("quickstart", 2);
+fn before_release_wasm_engine_matches_native() {
+    let mut comparison = run_request("quickstart", 2);
     comparison["vary"] = json!({ "path": "ttl", "values": ["\"1s\"", "\"5s\""] });
 
     let mut requests = vec![
         json!({ "request": "check", "name": "quickstart", "text": QUICKSTART }),
         json!({ "request": "record", "name": "quickstart", "text": QUICKSTART }),
-        request_to_explain(),
-        request_to_run("quickstart", 2),
+        explain_request(),
+        run_request("quickstart", 2),
         comparison,
     ];
     for name in [
@@ -81,27 +81,34 @@ fn before_release_the_engine_for_browsers_gives_the_same_results() {
         "policies-side-by-side",
         "two-namespaces",
     ] {
-        requests.push(request_to_run(name, 1));
+        requests.push(run_request(name, 1));
     }
 
-    let answers = ask_wasm(&requests);
-    assert_eq!(answers.len(), requests.len());
-    for (request, answer) in requests.iter().zip(&answers) {
-        assert_same_as_native(request, answer);
+    let responses = send_to_wasm(&requests);
+    assert_eq!(responses.len(), requests.len());
+    for (request, response) in requests.iter().zip(&responses) {
+        assert_same_as_native(request, response);
     }
 }
 
 /// Names the file or the field that differs. Whole responses are too long to read.
-fn assert_same_as_native(request: &Value, answer: &Value) {
-    let what = format!("{} of {}", request["request"], request["name"]);
-    assert!(answer["failure"].is_null(), "{what}: {}", answer["failure"]);
+fn assert_same_as_native(request: &Value, response: &Value) {
+    let context = format!("{} of {}", request["request"], request["name"]);
+    assert!(
+        response["failure"].is_null(),
+        "{context}: {}",
+        response["failure"]
+    );
 
-    let native = ask(request);
+    let native = send_request(request);
     for (name, file) in native["files"].as_object().into_iter().flatten() {
-        assert!(answer["files"][name] == *file, "{what}: {name} differs");
+        assert!(
+            response["files"][name] == *file,
+            "{context}: {name} differs"
+        );
     }
     for (field, value) in native.as_object().into_iter().flatten() {
-        assert_eq!(answer[field], *value, "{what}: {field}");
+        assert_eq!(response[field], *value, "{context}: {field}");
     }
-    assert!(*answer == native, "{what} differs");
+    assert!(*response == native, "{context} differs");
 }

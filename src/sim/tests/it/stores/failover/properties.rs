@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, ReplicaIx, Time};
 use edgelag_model::case::Case;
-use edgelag_model::faults::{Disk, FaultEffect, LinkImpairment};
+use edgelag_model::faults::{DiskState, FaultEffect, LinkImpairment};
 use edgelag_sim::inspect::{TracedTrial, final_versions, trace_trial};
 use edgelag_sim::{Payload, StepKind};
-use edgelag_test_support::generator::part::{Part, all, fields, one_of, set};
-use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
+use edgelag_test_support::generator::part::{SettingsStrategy, all, fields, one_of, set};
+use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadSource, Reads};
 use edgelag_test_support::generator::{Context, Feature, Scenarios};
 
 const NAMESPACE: NamespaceIx = NamespaceIx(0);
 
 /// One key, which is written often while replicas, links and disks fail.
-fn failing() -> Scenarios {
+fn failure_scenarios() -> Scenarios {
     Scenarios::any_policy()
         .mixes(&["read = 0.2, write = 0.8"])
         .always(Feature::Failover)
@@ -25,11 +25,11 @@ fn failing() -> Scenarios {
         .without("fault.first")
         .without("namespace.kv.keys")
         .with(set("namespace.kv.keys.count", 1))
-        .with_in_context(cut_and_crash)
+        .with_in_context(partition_and_crash)
 }
 
 /// A replica with writers of its own is cut off, and some replica goes down during or after that.
-fn cut_and_crash(context: &Context) -> Part {
+fn partition_and_crash(context: &Context) -> SettingsStrategy {
     let replica = context.replicas[0];
     all([
         fields(&format!(
@@ -47,8 +47,8 @@ fn cut_and_crash(context: &Context) -> Part {
     ])
 }
 
-fn primary_backup(context: &Context) -> Part {
-    policy::primary_backup_with(context, ALL_MODES, ReadFrom::Either)
+fn primary_backup(context: &Context) -> SettingsStrategy {
+    policy::primary_backup_with(context, ALL_MODES, ReadSource::Either)
 }
 
 fn trace(case: &Case) -> TracedTrial {
@@ -59,16 +59,16 @@ fn trace(case: &Case) -> TracedTrial {
 /// up then, and had not lost its disk since it got the message.
 #[test]
 #[ignore = "slow"]
-fn no_message_comes_from_a_dead_sender() {
+fn down_replica_sends_no_messages() {
     let one_way = Duration::from_millis(10);
-    let scenarios = failing()
+    let scenarios = failure_scenarios()
         .without("network")
         .with(set("network.rtt.constant", "20ms"));
 
     let mut held_back = 0;
     scenarios.check(200, |sample| {
         let case = sample.case();
-        if case.faults.iter().any(|fault| slows_down(&fault.effect)) {
+        if case.faults.iter().any(|fault| is_slowdown(&fault.effect)) {
             return;
         }
         let replicas = &case.namespaces[0].placement.at;
@@ -81,25 +81,28 @@ fn no_message_comes_from_a_dead_sender() {
                 arrives: Some(arrives),
                 payload: Payload::Member(_) | Payload::FromCoordinator(_),
                 ..
-            } = step.what
+            } = step.kind
             else {
                 continue;
             };
 
-            let left = arrives.earlier_by(one_way);
-            if from == to || left <= step.at {
+            let departed_at = arrives.earlier_by(one_way);
+            if from == to || departed_at <= step.at {
                 continue;
             }
 
-            for period in &traced.observations.faults {
+            for period in &traced.result.faults {
                 let effect = &case.faults[usize::from(period.fault)].effect;
                 let Some(disk) = effect.takes_down(from, NAMESPACE, replicas) else {
                     continue;
                 };
                 let [down, up] =
                     [period.from, period.until].map(|at| Time::ZERO + Duration::from_nanos(at));
-                if step.at < down && down < left {
-                    assert!(disk == Disk::Kept && up <= left, "{step:?} in {period:?}");
+                if step.at < down && down < departed_at {
+                    assert!(
+                        disk == DiskState::Kept && up <= departed_at,
+                        "{step:?} in {period:?}"
+                    );
                     held_back += 1;
                 }
             }
@@ -108,7 +111,7 @@ fn no_message_comes_from_a_dead_sender() {
     assert!(held_back > 50, "{held_back}");
 }
 
-fn slows_down(effect: &FaultEffect) -> bool {
+fn is_slowdown(effect: &FaultEffect) -> bool {
     matches!(
         effect,
         FaultEffect::Slow { .. }
@@ -123,99 +126,111 @@ fn slows_down(effect: &FaultEffect) -> bool {
 /// versions that ends with the last one, and exactly the commits outside of it count as lost.
 #[test]
 #[ignore = "slow"]
-fn exactly_the_writes_outside_the_surviving_history_are_lost() {
+fn lost_writes_match_commits_outside_surviving_history() {
     let mut losses = 0;
     let mut promotions = 0;
-    failing().policies(&[primary_backup]).check(300, |sample| {
-        let case = sample.case();
-        let placement = &case.namespaces[0].placement;
-        let traced = trace(case);
+    failure_scenarios()
+        .policies(&[primary_backup])
+        .check(300, |sample| {
+            let case = sample.case();
+            let placement = &case.namespaces[0].placement;
+            let traced = trace(case);
 
-        let mut held: BTreeMap<ReplicaIx, u32> = BTreeMap::new();
-        let mut previous = BTreeMap::new();
-        let mut lost = Vec::new();
-        for step in &traced.trace.steps {
-            match step.what {
-                StepKind::Applied { replica, held: new }
-                | StepKind::RolledBack {
-                    replica, held: new, ..
-                } => {
-                    held.insert(replica, new.number());
+            let mut replica_versions: BTreeMap<ReplicaIx, u32> = BTreeMap::new();
+            let mut parents = BTreeMap::new();
+            let mut lost = Vec::new();
+            for step in &traced.trace.steps {
+                match step.kind {
+                    StepKind::Applied {
+                        replica,
+                        stored_version: new,
+                    }
+                    | StepKind::RolledBack {
+                        replica,
+                        stored_version: new,
+                        ..
+                    } => {
+                        replica_versions.insert(replica, new.number());
+                    }
+                    StepKind::Issued { at, version, .. } => {
+                        let primary = placement
+                            .replicas()
+                            .find(|&replica| placement.at[replica] == at);
+                        let parent =
+                            replica_versions.get(&primary.expect("a primary is a replica"));
+                        parents.insert(version.number(), parent.copied().unwrap_or(0));
+                    }
+                    StepKind::Committed { version } if case.measures_commit(NAMESPACE, step.at) => {
+                        lost.push(version.number());
+                    }
+                    StepKind::Promoted { .. } => promotions += 1,
+                    _ => {}
                 }
-                StepKind::Issued { at, version, .. } => {
-                    let primary = placement.replicas().find(|&one| placement.at[one] == at);
-                    let before = held.get(&primary.expect("a primary is a replica"));
-                    previous.insert(version.number(), before.copied().unwrap_or(0));
-                }
-                StepKind::Committed { version } if case.measures_commit(NAMESPACE, step.at) => {
-                    lost.push(version.number());
-                }
-                StepKind::Promoted { .. } => promotions += 1,
-                _ => {}
             }
-        }
 
-        let mut surviving = held.values().copied().max().unwrap_or(0);
-        while surviving > 0 {
-            lost.retain(|&version| version != surviving);
-            surviving = previous[&surviving];
-        }
-        let counted = traced.observations.namespaces[0].lost_writes;
-        assert_eq!(counted, lost.len() as u64, "{lost:?}");
-        losses += usize::from(counted > 0);
-    });
+            let mut surviving = replica_versions.values().copied().max().unwrap_or(0);
+            while surviving > 0 {
+                lost.retain(|&version| version != surviving);
+                surviving = parents[&surviving];
+            }
+            let lost_count = traced.result.namespaces[0].lost_writes;
+            assert_eq!(lost_count, lost.len() as u64, "{lost:?}");
+            losses += usize::from(lost_count > 0);
+        });
     assert!(losses > 30 && promotions > 100, "{losses}, {promotions}");
 }
 
 /// In every policy, a commit that is newer than all that replicas have at the end is counted.
 #[test]
 #[ignore = "slow"]
-fn a_write_that_no_replica_has_is_lost() {
+fn write_missing_from_all_replicas_is_lost() {
     // Only the replica that fails last has writers, so no later write hides its loss.
-    let scenarios = failing().mixes(&["read = 1"]).with_in_context(|context| {
-        let at = context.replicas[0];
-        fields(&format!(
-            "fault.last_cut = {{ what.partition.at = '{at}', start = '11s', for = '1s' }}, \
+    let scenarios = failure_scenarios()
+        .mixes(&["read = 1"])
+        .with_in_context(|context| {
+            let at = context.replicas[0];
+            fields(&format!(
+                "fault.last_cut = {{ what.partition.at = '{at}', start = '11s', for = '1s' }}, \
              fault.last_disk = {{ what.site-down = {{ at = '{at}', disk = 'lost' }}, \
              start = '11900ms', for = '1s' }}"
-        ))
-    });
+            ))
+        });
 
-    let mut gone = 0;
+    let mut total_lost = 0;
     scenarios.check(200, |sample| {
         let versions = final_versions(sample.case(), 0).expect("it exceeds no limit");
-        let newest = versions[0].held.iter().copied().max();
+        let newest = versions[0].per_replica.iter().copied().max();
 
         let traced = trace(sample.case());
         let mut count = 0;
         for step in &traced.trace.steps {
-            if let StepKind::Committed { version } = step.what {
+            if let StepKind::Committed { version } = step.kind {
                 count += u64::from(Some(version) > newest && step.at >= sample.case().warmup);
             }
         }
-        assert!(traced.observations.namespaces[0].lost_writes >= count);
-        gone += count;
+        assert!(traced.result.namespaces[0].lost_writes >= count);
+        total_lost += count;
     });
-    assert!(gone > 50, "{gone}");
+    assert!(total_lost > 50, "{total_lost}");
 }
 
 /// All faults end with the trial. Then the replicas agree, whoever has led and whatever was lost.
 #[test]
 #[ignore = "slow"]
 fn replicas_converge_after_failovers() {
-    let scenarios = failing().policies(&[
+    let scenarios = failure_scenarios().policies(&[
         primary_backup,
         primary_backup,
         policy::multi_primary,
         |context| policy::consensus_with(context, &[Reads::Lease, Reads::Local]),
     ]);
 
-    let mut written = 0;
+    let mut cases_with_writes = 0;
     scenarios.check(300, |sample| {
         let versions = final_versions(sample.case(), 0).expect("it exceeds no limit");
-        let held = &versions[0].held;
+        let held = &versions[0].per_replica;
         assert!(held.iter().all(|&other| other == held[0]), "{held:?}");
-        written += usize::from(held[0].number() > 0);
+        cases_with_writes += usize::from(held[0].number() > 0);
     });
-    assert!(written > 200, "{written}");
+    assert!(cases_with_writes > 200, "{cases_with_writes}");
 }

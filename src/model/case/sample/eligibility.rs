@@ -1,0 +1,539 @@
+//! What may be left out of a trial without changing what happens to the rest.
+//!
+//! The [`ExecutionConstraints`] of a case name each feature that can depend on omitted operations. Many do so only
+//! together with others, or at some values; that is decided here.
+
+use edgelag_base::words::quoted;
+use edgelag_base::{Duration, NamespaceIx, ReplicaIx, Time};
+
+use crate::case::constraints::ExecutionConstraints;
+use crate::case::sampling_blockers::{SamplingBlocker, SamplingDimension};
+use crate::case::{Case, ClientGroup, Namespace, TrafficStream};
+use crate::case::{FlowStep, StepRef};
+use crate::conflicts::ConflictsSpec;
+use crate::faults::{Fault, FaultEffect, LinkImpairment};
+use crate::network::Leg;
+use crate::quota::QuotaSpec;
+use crate::replication::{Coupling, ReplicaLags};
+use crate::workload::OpKind;
+
+/// A lag beyond this quantile is too rare to change a metric.
+const MAX_LAG_QUANTILE: f64 = 0.9999;
+/// A lag is well within a limit if it usually is at most this share of it.
+const SAFE_LAG_FRACTION: f64 = 0.5;
+
+/// A write can restart the cycle of a cached entry, which changes the fetches until the next write
+/// by at most half of one. With this many TTLs between writes, that is 1%.
+const MIN_TTLS_BETWEEN_WRITES: f64 = 50.0;
+
+/// The largest namespace for which [`Case::needs_every_key`] is affordable.
+const MAX_UNSAMPLED_KEYS: usize = 10_000;
+
+/// Why a sample cannot leave out some operations of a case.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SamplingObstacle {
+    /// A clause for users.
+    pub reason: String,
+    /// The dotted key of the scenario that causes it, or a key below that; `*` stands for any name.
+    pub key: String,
+    /// What to change so that it is gone, and what else that changes.
+    pub fix: String,
+}
+
+impl SamplingObstacle {
+    /// The obstacle in `[table.name]`.
+    fn in_table(table: &str, name: &str, blocker: SamplingBlocker) -> SamplingObstacle {
+        let explanation = blocker.explain();
+        SamplingObstacle {
+            reason: format!("{table} `{name}` {}", explanation.predicate),
+            key: format!("{table}.{}.{}", quoted(name), blocker.name()),
+            fix: explanation.fix.to_owned(),
+        }
+    }
+
+    fn in_scenario(blocker: SamplingBlocker) -> SamplingObstacle {
+        let explanation = blocker.explain();
+        SamplingObstacle {
+            reason: format!("the scenario {}", explanation.predicate),
+            key: blocker.name().to_owned(),
+            fix: explanation.fix.to_owned(),
+        }
+    }
+}
+
+impl Case {
+    /// Why a key would behave differently if most others were absent; `None` if it would not.
+    pub fn sampling_obstacle(&self) -> Option<SamplingObstacle> {
+        self.first_obstacle(SamplingDimension::Keys)
+    }
+
+    /// Why a read of these clients can change something although it starts no fetch; `None` if it
+    /// cannot.
+    pub fn thinning_obstacle(&self, clients: &ClientGroup) -> Option<SamplingObstacle> {
+        self.client_group_obstacle(clients, SamplingDimension::HotReads)
+            .or_else(|| self.namespace_obstacle(clients.namespace, SamplingDimension::HotReads))
+    }
+
+    /// Why a window of calm time is not like the time around it, even after a margin; `None` if it
+    /// is.
+    pub fn time_sampling_obstacle(&self) -> Option<SamplingObstacle> {
+        self.first_obstacle(SamplingDimension::Time)
+    }
+
+    /// Whether there is no [`Case::thinning_obstacle`].
+    pub fn may_thin_reads(&self, clients: &ClientGroup) -> bool {
+        self.thinning_obstacle(clients).is_none()
+    }
+
+    /// Whether there is no [`Case::time_sampling_obstacle`].
+    pub fn may_sample_time(&self) -> bool {
+        self.time_sampling_obstacle().is_none()
+    }
+
+    /// Whether keys may be written more often than they truly are, if they count less for it. That
+    /// changes nothing for other keys or later times only if they share no cache room
+    /// or log, and if every key always has a value.
+    pub fn may_split_rare_writes(&self) -> bool {
+        let shares_capacity = |namespace: &Namespace| {
+            let mut tiers = namespace.tiers();
+            !namespace.limited_tiers.is_empty()
+                && tiers.any(|tier| tier.purge.is_some() || tier.write_through.as_f64() > 0.0)
+        };
+        let is_plain = |clients: &ClientGroup| {
+            let is_regular = |stream: &TrafficStream| {
+                stream.is_regular()
+                    && (stream.process.is_poisson() || stream.process.period().is_some())
+            };
+            clients.streams.iter().all(is_regular) && !clients.has_shifting_keys()
+        };
+        let mut writers = self
+            .namespace_indices()
+            .flat_map(|index| self.writers(index));
+
+        !self.namespaces.iter().any(shares_capacity)
+            && writers.all(|clients| is_plain(self.arrival_source(clients)))
+            && self.first_obstacle(SamplingDimension::QuietTime).is_none()
+    }
+
+    fn first_obstacle(&self, dimension: SamplingDimension) -> Option<SamplingObstacle> {
+        for clients in &self.client_groups {
+            if let Some(obstacle) = self.client_group_obstacle(clients, dimension) {
+                return Some(obstacle);
+            }
+        }
+        for index in (0..self.namespaces.len()).map(NamespaceIx::from_position) {
+            if let Some(obstacle) = self.namespace_obstacle(index, dimension) {
+                return Some(obstacle);
+            }
+        }
+
+        let blocker = ExecutionConstraints::for_environment(self)
+            .blockers_for(dimension)
+            .next()?;
+        Some(SamplingObstacle::in_scenario(blocker))
+    }
+
+    fn client_group_obstacle(
+        &self,
+        clients: &ClientGroup,
+        dimension: SamplingDimension,
+    ) -> Option<SamplingObstacle> {
+        let obstacle = |blocker| SamplingObstacle::in_table("client", &clients.name, blocker);
+
+        for blocker in ExecutionConstraints::for_client_group(clients).blockers_for(dimension) {
+            let is_harmless = match blocker {
+                SamplingBlocker::Steps => {
+                    self.has_passive_steps(clients) || self.draws_own_item(clients)
+                }
+                SamplingBlocker::UnevenArrivals => self.has_isolated_writes(clients),
+                _ => false,
+            };
+            if !is_harmless && self.blocker_applies(blocker, clients.namespace, dimension) {
+                return Some(obstacle(blocker));
+            }
+        }
+
+        // The number of keys belongs to the step, so the needs of the population lack it.
+        let has_several_keys = self.step_for(clients).is_some_and(|step| step.keys > 1);
+        if has_several_keys && SamplingBlocker::SeveralKeys.blocks(dimension) {
+            return Some(obstacle(SamplingBlocker::SeveralKeys));
+        }
+        if SamplingBlocker::IndependentKeys.blocks(dimension)
+            && let Some(step) = clients.step
+            && self.draws_own_item(clients)
+            && !self.can_run_in_background(step, dimension)
+        {
+            return Some(obstacle(SamplingBlocker::IndependentKeys));
+        }
+        None
+    }
+
+    /// Returns true if a sample must keep all keys of a namespace, and can only thin their reads.
+    pub fn needs_every_key(&self, index: NamespaceIx) -> bool {
+        self.namespaces[index].purges_by_tag()
+            || self
+                .clients(index)
+                .any(|clients| self.draws_own_item(clients))
+    }
+
+    /// Returns true if plain Poisson reads can stand in for this step of the unsampled flows.
+    ///
+    /// If a page reads its user's key and then one of 20 flags, a sample of 1% of the users would
+    /// leave the flags cold. So the other 99% of the flag reads arrive as background traffic.
+    fn can_run_in_background(&self, step: StepRef, dimension: SamplingDimension) -> bool {
+        let flow = &self.flows[step.flow];
+        let (earlier, step) = (&flow.steps[..step.index], &flow.steps[step.index]);
+        let namespace = &self.namespaces[step.namespace];
+        if dimension == SamplingDimension::QuietTime {
+            // A flow's weight doesn't make up for oversampled writes to another item.
+            return flow.writing_steps().next().is_none()
+                && namespace.tiers().all(|tier| tier.purge.is_none());
+        }
+
+        let clients = &self.client_groups[step.client_group];
+        let always_continues = |earlier: &FlowStep| {
+            let namespace = &self.namespaces[earlier.namespace];
+            let is_safe_read = earlier.kind == OpKind::Read
+                && !namespace.has_faults
+                && !clients.can_time_out()
+                && namespace
+                    .quota
+                    .is_none_or(|quota| quota.reads.or(quota.requests).is_none());
+            earlier.requirement.is_none() && (is_safe_read || !namespace.may_fail)
+        };
+        let is_single_read = step.kind == OpKind::Read
+            && step.key.keys_per_item == 1
+            && step.retries.is_none()
+            && step.fallback.is_none()
+            && flow
+                .steps
+                .iter()
+                .filter(|other| other.item_draw == step.item_draw)
+                .count()
+                == 1;
+        let follows_arrivals = step.at.is_empty()
+            && clients
+                .streams
+                .iter()
+                .all(|stream| stream.process.is_poisson())
+            && (!self.has_incidents()
+                || earlier
+                    .iter()
+                    .chain([step])
+                    .all(|step| step.after.is_none()));
+
+        is_single_read
+            && follows_arrivals
+            && earlier.iter().all(always_continues)
+            && namespace.catalog.count() <= MAX_UNSAMPLED_KEYS
+            && self.may_thin_reads(clients)
+    }
+
+    /// Whether the clients take a step of a flow that changes nothing after a hit: all later steps
+    /// read straight from replicas, which keep no trace of them.
+    fn has_passive_steps(&self, clients: &ClientGroup) -> bool {
+        let Some(StepRef { flow, .. }) = clients.step else {
+            return false;
+        };
+        let steps = &self.flows[flow].steps;
+
+        let is_plain_read = |step: &FlowStep| {
+            let constraints =
+                ExecutionConstraints::for_client_group(&self.client_groups[step.client_group]);
+            let mut blockers = constraints.blockers_for(SamplingDimension::HotReads);
+            step.kind == OpKind::Read
+                && blockers.all(|blocker| {
+                    blocker == SamplingBlocker::Steps
+                        || !self.blocker_applies(
+                            blocker,
+                            step.namespace,
+                            SamplingDimension::HotReads,
+                        )
+                })
+                && self
+                    .namespace_obstacle(step.namespace, SamplingDimension::HotReads)
+                    .is_none()
+        };
+        let uses_cache = |step: &FlowStep| self.namespaces[step.namespace].has_caches();
+
+        steps.iter().all(is_plain_read)
+            && steps[0].retries.is_none()
+            && steps[0].fallback.is_none()
+            && !steps[1..].iter().any(uses_cache)
+    }
+
+    /// Whether periodic clients only write, and so seldom that one write has nothing to do with the
+    /// next. Then each window can draw their phase anew, and the writes in the gaps do not matter.
+    fn has_isolated_writes(&self, clients: &ClientGroup) -> bool {
+        let only_writes = match clients.step {
+            Some(step) => self.flows[step.flow]
+                .steps
+                .iter()
+                .all(|step| step.kind == OpKind::Write),
+            None => clients.mix.fraction(OpKind::Write) == 1.0,
+        };
+
+        let tiers = self.namespaces.iter().flat_map(Namespace::tiers);
+        let ttls = tiers.map(|tier| tier.lifetimes().mean_until_renewal().as_secs_f64());
+        let min_period = MIN_TTLS_BETWEEN_WRITES * ttls.fold(0.0, f64::max);
+        let is_infrequent = |stream: &TrafficStream| match stream.process.period() {
+            Some(period) => period.as_secs_f64() >= min_period,
+            None => stream.process.is_steady(),
+        };
+
+        let is_fully_populated =
+            |namespace: &Namespace| namespace.catalog.existing_fraction().as_f64() == 1.0;
+        let removes_values = |group: &ClientGroup| {
+            group.expires.is_some() || group.mix.fraction(OpKind::Delete) > 0.0
+        };
+
+        only_writes
+            && clients.streams.iter().all(is_infrequent)
+            && self.faults.is_empty()
+            && self.namespaces.iter().all(is_fully_populated)
+            && !self.client_groups.iter().any(removes_values)
+    }
+
+    fn namespace_obstacle(
+        &self,
+        index: NamespaceIx,
+        dimension: SamplingDimension,
+    ) -> Option<SamplingObstacle> {
+        let namespace = &self.namespaces[index];
+        let blocker = ExecutionConstraints::for_namespace(self, namespace)
+            .blockers_for(dimension)
+            .find(|&blocker| self.blocker_applies(blocker, index, dimension))?;
+        let name = &namespace.name;
+        Some(SamplingObstacle::in_table("namespace", name, blocker))
+    }
+
+    /// Whether a feature of a namespace, or of its clients, does rule out an omission.
+    fn blocker_applies(
+        &self,
+        blocker: SamplingBlocker,
+        index: NamespaceIx,
+        dimension: SamplingDimension,
+    ) -> bool {
+        let namespace = &self.namespaces[index];
+        let first_rules = namespace.first_tier_spec();
+        let placement = &namespace.placement;
+        let latency_depends_on_key = namespace.policy.copies_per_key(placement) < placement.count();
+
+        match blocker {
+            // Strata are drawn from items, but a shuffle orders single keys.
+            SamplingBlocker::ShuffledItems => {
+                let mut steps = self.flows.iter().flat_map(|flow| &flow.steps);
+                let quota = namespace.quota.filter(QuotaSpec::has_partition_limits);
+                steps.any(|step| step.key.keys_per_item > 1)
+                    || quota.is_some_and(|quota| quota.partitions > 1)
+            }
+            SamplingBlocker::LogToken => namespace.policy.initial_leader().is_some(),
+            SamplingBlocker::Tags => {
+                dimension == SamplingDimension::QuietTime
+                    || namespace.catalog.count() > MAX_UNSAMPLED_KEYS
+            }
+            SamplingBlocker::RetryBudget => namespace.may_fail,
+            // The simulation makes up for absent reads in the log if it knows their rate.
+            SamplingBlocker::ReadsInLog => {
+                dimension == SamplingDimension::HotReads || namespace.has_caches()
+            }
+            SamplingBlocker::LogPositions => {
+                dimension == SamplingDimension::QuietTime || self.depends_on_log_positions(index)
+            }
+            // Otherwise the simulation makes up for the absent messages.
+            SamplingBlocker::MessageOrder => self.faults.iter().any(loses_messages),
+            SamplingBlocker::GroupedMessages => self.depends_on_bunching(index),
+            SamplingBlocker::AbsentValues => {
+                dimension == SamplingDimension::QuietTime || self.has_biased_gap_writes(index)
+            }
+            SamplingBlocker::HybridClocks => self.hybrid_clocks_can_jump(namespace),
+            // A copy can fill another cache, and a quantile counts thinned reads too little.
+            SamplingBlocker::HedgedReads => first_rules.is_some() || latency_depends_on_key,
+            SamplingBlocker::MeasuredHedges => first_rules.is_none() && latency_depends_on_key,
+            SamplingBlocker::AccessDelay => first_rules.is_some_and(|rules| rules.purge.is_some()),
+            // A cache knows for how long its hits find a value.
+            SamplingBlocker::WritesOnMiss => {
+                dimension == SamplingDimension::Time || first_rules.is_none()
+            }
+            // Behind a cache, only fetches repair.
+            SamplingBlocker::ReadRepair => first_rules.is_none(),
+            SamplingBlocker::Trace
+            | SamplingBlocker::ClosedLoop
+            | SamplingBlocker::SeveralKeys
+            | SamplingBlocker::IndependentKeys
+            | SamplingBlocker::LatestKeys
+            | SamplingBlocker::StickyRoutes
+            | SamplingBlocker::PrimaryAfterWrite
+            | SamplingBlocker::SharedConfirmations
+            | SamplingBlocker::UseCounts
+            | SamplingBlocker::Sessions
+            | SamplingBlocker::Steps
+            | SamplingBlocker::UnevenArrivals
+            | SamplingBlocker::Merging
+            | SamplingBlocker::LastingGaps
+            | SamplingBlocker::ForgottenDeletes
+            | SamplingBlocker::RandomFaults
+            | SamplingBlocker::LostDisks
+            | SamplingBlocker::EvictionHistory => true,
+        }
+    }
+
+    /// Whether the last writes that a sample draws for a gap differ from the true ones. It draws
+    /// them at the rate of all locations together.
+    fn has_biased_gap_writes(&self, index: NamespaceIx) -> bool {
+        self.clients(index).any(|clients| {
+            let has_homes = clients.write_keys.iter().any(|keys| keys.home.is_some());
+            let follows_day = clients
+                .streams
+                .iter()
+                .any(|stream| stream.process.has_daily_cycle());
+            has_homes && follows_day && clients.expires.is_some()
+        })
+    }
+
+    /// Messages that have waited for the same slow one are answered or forwarded together, but the
+    /// simulation lets absent ones leave independently. Returns whether that changes latencies.
+    fn depends_on_bunching(&self, index: NamespaceIx) -> bool {
+        /// The p99 of a delay above its least value is its *spread*. Beside full runs, the error
+        /// was this share of it for writes, and twice as much for reads in the log.
+        const WRITE_LATENCY_ERROR: f64 = 0.07;
+        const NEGLIGIBLE_ERROR: f64 = 0.01;
+
+        let namespace = &self.namespaces[index];
+        let clients = self.clients(index);
+        let logs_reads = namespace.policy.coupling() == Some(Coupling::Ordered);
+        let mean_rate: f64 = if logs_reads {
+            clients.map(ClientGroup::operations_per_second).sum()
+        } else {
+            clients.map(ClientGroup::writes_per_second).sum()
+        };
+
+        // With less than one message in a spread, hardly any waits for another.
+        let spread = self.network.extra_delay_tail_bound(100.0).as_secs_f64();
+        if mean_rate * self.max_peak_factor() * spread < 1.0 {
+            return false;
+        }
+        let Some(trip) = self.critical_replica_delay(namespace) else {
+            return false;
+        };
+
+        // Each leg takes about the spread longer.
+        let round_trip = 2.0 * (trip.as_secs_f64() + spread);
+        let error = if logs_reads {
+            2.0 * WRITE_LATENCY_ERROR
+        } else {
+            WRITE_LATENCY_ERROR
+        };
+        error * spread > NEGLIGIBLE_ERROR * round_trip
+    }
+
+    /// The typical time from the leader to the nearest replica that forwards a write, or to the one
+    /// whose vote completes a majority; `None` if the leader waits for no other replica.
+    fn critical_replica_delay(&self, namespace: &Namespace) -> Option<Duration> {
+        let policy = &namespace.policy;
+        let rank = match policy.election() {
+            Some(election) if !policy.relays() => election.majority() - 1,
+            _ => 1,
+        };
+        if rank == 0 {
+            return None;
+        }
+
+        let placement = &namespace.placement;
+        let from = placement.at[policy.initial_leader().unwrap_or(ReplicaIx(0))];
+        let to = placement.at[*placement.nearest[from].get(rank)?];
+        Some(self.network.median_delay(Leg::WriteRequest, from, to))
+    }
+
+    /// Whether the writes of other keys can decide when or where a read of a namespace is answered.
+    fn depends_on_log_positions(&self, index: NamespaceIx) -> bool {
+        let namespace = &self.namespaces[index];
+        let policy = &namespace.policy;
+
+        // Such a read waits for all earlier commits. In a sample, hardly any would wait.
+        if policy.reads_sync_with_leader() {
+            return true;
+        }
+
+        // Otherwise positions matter only to a replica that is further behind than a limit.
+        let min_safe_age = self.tail_lag(namespace).as_secs_f64() / SAFE_LAG_FRACTION;
+        let age = policy.read_lookback().or(namespace.policy.max_age());
+        if age.is_some_and(|age| age.as_secs_f64() < min_safe_age) {
+            return true;
+        }
+
+        let Some(versions) = policy.bounds().and_then(|bounds| bounds.versions) else {
+            return false;
+        };
+        let writes: f64 = self
+            .clients(index)
+            .map(ClientGroup::writes_per_second)
+            .sum();
+        namespace.has_faults || f64::from(versions) < min_safe_age * writes * self.max_peak_factor()
+    }
+
+    /// The time after which nearly every write has reached all replicas that are connected.
+    fn tail_lag(&self, namespace: &Namespace) -> Duration {
+        let policy = &namespace.policy;
+        if namespace.policy.relays() {
+            return Duration::MAX;
+        }
+
+        // With no room for random lags, the typical lag is the interval between transfers.
+        let interval = policy.typical_lag(namespace.placement.count(), Duration::ZERO);
+        let mut lag = interval + policy.commit_notice_delay();
+        for distribution in policy.lags().map_or(&[][..], ReplicaLags::distributions) {
+            lag += distribution.quantile(MAX_LAG_QUANTILE);
+        }
+
+        let longest_trip = self.inter_replica_delays(namespace).max();
+        let mut trip = longest_trip.unwrap_or_default();
+        for fault in &self.faults {
+            match fault.effect {
+                FaultEffect::Slow { added, .. } => lag += added,
+                FaultEffect::Link {
+                    impairment: LinkImpairment::Slow { added, factor },
+                    ..
+                } => trip = trip.mul_f64(factor) + added,
+                _ => {}
+            }
+        }
+        lag + trip
+    }
+
+    /// Whether a write can reach a replica whose clock is still behind its time stamp. Only then
+    /// does a hybrid clock differ from a physical one.
+    fn hybrid_clocks_can_jump(&self, namespace: &Namespace) -> bool {
+        let ConflictsSpec::HybridClock(clocks) = &namespace.conflicts else {
+            return false;
+        };
+
+        let sets_clock = |fault: &Fault| matches!(fault.effect, FaultEffect::Clock { .. });
+        if self.faults.iter().any(sets_clock) {
+            return true;
+        }
+
+        let difference = clocks.divergence_bound(self.duration.since(Time::ZERO));
+        self.inter_replica_delays(namespace)
+            .any(|trip| trip < difference)
+    }
+
+    /// The typical time in which a write travels from each replica to each other one.
+    pub(super) fn inter_replica_delays(
+        &self,
+        namespace: &Namespace,
+    ) -> impl Iterator<Item = Duration> {
+        let replicas = &namespace.placement.at;
+        replicas.iter().flat_map(move |&from| {
+            let others = replicas.iter().filter(move |&&to| to != from);
+            others.map(move |&to| self.network.median_delay(Leg::WriteRequest, from, to))
+        })
+    }
+}
+
+fn loses_messages(fault: &Fault) -> bool {
+    let FaultEffect::Link { impairment, .. } = &fault.effect else {
+        return false;
+    };
+    matches!(impairment, LinkImpairment::Lossy(_))
+}

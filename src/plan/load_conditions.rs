@@ -1,0 +1,344 @@
+//! The situations in which the load differs from its mean: peaks, the hours of a day, and faults
+//! that move traffic. Each is a case in which that situation is permanent.
+
+use std::cell::LazyCell;
+use std::ops::Range;
+
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
+use edgelag_model::case::{Case, IncidentKind, IncidentTiming, TrafficStream};
+use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, SiteClients};
+
+use crate::offered_load::{OfferedLoad, OfferedLoads, estimate_loads};
+
+/// At most this many peaks, and as many faults, are examined, because each estimate takes time.
+const MAX_INCIDENTS: usize = 32;
+
+/// At most this many periods of a repeated peak are examined.
+const MAX_PERIODS: usize = 16;
+
+/// The number of times at which daily traffic is examined.
+const STEPS_PER_DAY: u32 = 24;
+
+const DAY: Duration = Duration::from_secs(24 * 3600);
+
+/// A time at which the load may be higher than on average.
+pub(crate) struct LoadCondition {
+    /// When it occurs, as the end of a sentence: "during the peak `sale`".
+    when: String,
+    /// The case with the mean rates and the routes of that time.
+    pub(crate) case: Case,
+    /// The locations that are down, and so have no load.
+    down: Vec<LocationIx>,
+}
+
+/// The situations of a case, one by one, because each holds a copy of the case.
+fn load_conditions(case: &Case) -> impl Iterator<Item = LoadCondition> {
+    let busy_times = busy_times(case);
+
+    let faults = case
+        .faults
+        .iter()
+        .filter(|fault| triggers_failover(case, fault));
+    let fault_times: Vec<(&Fault, Option<Time>)> = faults
+        .take(MAX_INCIDENTS)
+        .map(|fault| (fault, busiest_time_in(case, fault, &busy_times)))
+        .collect();
+
+    let peak_conditions = busy_times.into_iter().map(|busy| LoadCondition {
+        when: busy.when,
+        case: at_time(case, Some(busy.time)),
+        down: Vec::new(),
+    });
+    let fault_conditions = fault_times
+        .into_iter()
+        .map(|(fault, time)| during_fault(at_time(case, time), fault));
+    peak_conditions.chain(fault_conditions)
+}
+
+/// An instant with much traffic.
+struct BusyTime {
+    when: String,
+    time: Time,
+}
+
+/// The busiest instant of each peak, and the hours of a day if the traffic follows them.
+fn busy_times(case: &Case) -> Vec<BusyTime> {
+    let mut busy_times = Vec::new();
+
+    if streams(case).any(|stream| stream.process.has_daily_cycle()) {
+        let step = case.duration.since(Time::ZERO).min(DAY).as_nanos() / u64::from(STEPS_PER_DAY);
+        for index in 0..=u64::from(STEPS_PER_DAY) {
+            busy_times.push(BusyTime {
+                when: "at the busiest time of day".to_owned(),
+                time: Time::ZERO + Duration::from_nanos(index * step),
+            });
+        }
+    }
+
+    let incidents = case.incidents();
+    let peaks = incidents.iter().filter(|incident| incident.kind.is_peak());
+    for peak in peaks.take(MAX_INCIDENTS) {
+        let IncidentTiming::Fixed(periods) = &peak.timing else {
+            continue;
+        };
+        let instants = periods.iter().take(MAX_PERIODS).flat_map(probe_times);
+        if let Some(time) = busiest(case, instants) {
+            let when = match peak.kind {
+                IncidentKind::Peak => format!("during `peak.{}`", peak.name),
+                _ => format!("during the peak `{}`", peak.name),
+            };
+            busy_times.push(BusyTime { when, time });
+        }
+    }
+    busy_times
+}
+
+fn streams(case: &Case) -> impl Iterator<Item = &TrafficStream> {
+    case.client_groups
+        .iter()
+        .flat_map(|clients| &clients.streams)
+}
+
+/// The start, the middle and the last instant of a period. A peak with ramps is highest in its
+/// middle, and one that overlaps another does so at one of its ends.
+fn probe_times(period: &Range<Time>) -> [Time; 3] {
+    let middle = period.start + period.end.since(period.start).half();
+    let last = period.end.earlier_by(Duration::from_nanos(1));
+    [period.start, middle, last]
+}
+
+/// The instant at which most operations arrive.
+fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
+    let mut busiest = None;
+    let mut highest_rate = f64::NEG_INFINITY;
+    for time in instants {
+        let rate = streams(case)
+            .map(|stream| stream.process.rate_at(time))
+            .sum();
+        if rate > highest_rate {
+            highest_rate = rate;
+            busiest = Some(time);
+        }
+    }
+    busiest
+}
+
+/// The busiest instant while a fault is active; `None` if the fault is random.
+fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Option<Time> {
+    let active = fault.schedule.fixed_period()?;
+    let period = active.start..active.end.min(case.duration);
+
+    let times = busy_times.iter().map(|busy| busy.time);
+    let times_in_period = times.filter(|time| period.contains(time));
+    busiest(case, times_in_period.chain(probe_times(&period)))
+}
+
+/// The case with the rates of an instant as its mean rates; unchanged for `None`.
+pub(crate) fn at_time(case: &Case, time: Option<Time>) -> Case {
+    let mut case = case.clone();
+    let Some(time) = time else {
+        return case;
+    };
+
+    for clients in &mut case.client_groups {
+        for stream in &mut clients.streams {
+            // An arrival may count as several operations, if it reads several keys.
+            let mean_arrivals = stream.process.mean_rate(case.duration);
+            if mean_arrivals > 0.0 {
+                stream.per_second *= stream.process.rate_at(time) / mean_arrivals;
+            }
+        }
+    }
+    case
+}
+
+/// Whether a fault takes sites or replicas down for long enough that others take over.
+fn triggers_failover(case: &Case, fault: &Fault) -> bool {
+    let max_duration = match fault.schedule {
+        FaultSchedule::Always => Duration::MAX,
+        FaultSchedule::At { from, until } => until.min(case.duration).since(from),
+        FaultSchedule::Random { .. } => case.duration.since(Time::ZERO),
+    };
+    let takes_down = matches!(
+        fault.effect,
+        FaultEffect::Site { .. } | FaultEffect::Replicas { .. }
+    );
+
+    takes_down && fault.detection_time < max_duration
+}
+
+/// The situation after everybody has detected a fault. It keeps the initial leader, because the
+/// winner of an election is not known.
+pub(crate) fn during_fault(mut case: Case, fault: &Fault) -> LoadCondition {
+    for position in 0..case.namespaces.len() {
+        let namespace = NamespaceIx::from_position(position);
+        avoid_down_replicas(&mut case, namespace, &fault.effect);
+        fail_over_clients(&mut case, namespace, &fault.effect);
+    }
+
+    LoadCondition {
+        when: format!("during `fault.{}`", fault.name),
+        down: case.fault_locations(fault),
+        case,
+    }
+}
+
+/// Makes each location prefer the replicas that are up.
+fn avoid_down_replicas(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffect) {
+    let placement = &mut case.namespaces[namespace].placement;
+    let is_down: Vec<bool> = placement
+        .at
+        .iter()
+        .map(|&at| effect.takes_down(at, namespace, &placement.at).is_some())
+        .collect();
+
+    let initial = placement.clone();
+    for location in (0..initial.nearest.len()).map(LocationIx::from_position) {
+        placement.avoid(location, &initial, |replica| is_down[replica]);
+    }
+}
+
+/// Moves the clients of sites that are down to the nearest other site, or removes their traffic.
+fn fail_over_clients(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffect) {
+    let FaultEffect::Site {
+        at: down_locations,
+        clients,
+        caches_only,
+        ..
+    } = effect
+    else {
+        return;
+    };
+    if *caches_only && case.namespaces[namespace].edge.is_none() {
+        return;
+    }
+
+    let mut live_locations: Vec<LocationIx> = Vec::new();
+    if *clients == SiteClients::NextNearest {
+        let locations = case.entry_locations(namespace);
+        live_locations.extend(locations.filter(|at| !down_locations.contains(at)));
+    }
+
+    let streams = case
+        .client_groups
+        .iter_mut()
+        .filter(|client_group| client_group.namespace == namespace)
+        .flat_map(|client_group| &mut client_group.streams);
+    for stream in streams.filter(|stream| down_locations.contains(&stream.location)) {
+        let distance = |&other: &LocationIx| {
+            let round_trip = case.network.base_round_trip(stream.location, other);
+            (round_trip, &case.locations[other].name)
+        };
+        match live_locations.iter().copied().min_by_key(distance) {
+            Some(nearest) => stream.location = nearest,
+            None => stream.per_second = 0.0,
+        }
+    }
+}
+
+/// The load of a station or a link in some situation.
+pub struct TimedLoad<L> {
+    pub load: L,
+    /// See [`LoadCondition::when`]; `None` for the mean over the run.
+    when: Option<String>,
+}
+
+impl<L> TimedLoad<L> {
+    fn mean(load: L) -> TimedLoad<L> {
+        TimedLoad { load, when: None }
+    }
+
+    /// The words that follow the amount of the load.
+    pub fn when_suffix(&self) -> String {
+        match &self.when {
+            Some(when) => format!(" {when}"),
+            None => String::new(),
+        }
+    }
+
+    /// How long a queue grows under this load.
+    pub fn growth_phrase(&self) -> &'static str {
+        match self.when {
+            Some(_) => "as long as this load lasts",
+            None => "without bound",
+        }
+    }
+}
+
+/// The situations in which each station and each link has most to do.
+pub struct PeakLoads {
+    pub stations: Vec<TimedLoad<OfferedLoad>>,
+    /// By location, in bits per second.
+    pub bits: Vec<TimedLoad<f64>>,
+}
+
+/// The highest loads, among the mean and all situations.
+pub fn highest_loads(case: &Case, mean: &OfferedLoads) -> PeakLoads {
+    /// A situation must exceed the load by this factor, so that rounding errors name none.
+    const MIN_RATIO: f64 = 1.0 + 1e-9;
+
+    let mut highest = PeakLoads {
+        stations: mean.stations.iter().copied().map(TimedLoad::mean).collect(),
+        bits: mean
+            .egress_bps
+            .iter()
+            .copied()
+            .map(TimedLoad::mean)
+            .collect(),
+    };
+
+    for LoadCondition { when, case, down } in load_conditions(case) {
+        let loads = estimate_loads(&case);
+
+        for (position, load) in loads.stations.into_iter().enumerate() {
+            let highest = &mut highest.stations[position];
+            if !down.contains(&case.stations[position].at)
+                && load.lower_bound() > MIN_RATIO * highest.load.lower_bound()
+            {
+                let when = Some(when.clone());
+                *highest = TimedLoad { load, when };
+            }
+        }
+
+        for (position, load) in loads.egress_bps.into_iter().enumerate() {
+            let highest = &mut highest.bits[position];
+            if !down.contains(&LocationIx::from_position(position))
+                && load > MIN_RATIO * highest.load
+            {
+                let when = Some(when.clone());
+                *highest = TimedLoad { load, when };
+            }
+        }
+    }
+    highest
+}
+
+/// Estimates each station's load at its worst time, in busy servers, including slowdowns.
+pub(crate) fn peak_loads(case: &Case) -> Vec<f64> {
+    let highest = highest_loads(case, &estimate_loads(case)).stations;
+    case.stations
+        .iter()
+        .zip(highest)
+        .map(|(station, peak)| peak.load.lower_bound() * worst_slowdown(&case.faults, station.at))
+        .collect()
+}
+
+pub(crate) fn worst_slowdown<'a>(
+    faults: impl IntoIterator<Item = &'a Fault>,
+    location: LocationIx,
+) -> f64 {
+    let factors = faults.into_iter().filter_map(|fault| match &fault.effect {
+        FaultEffect::Slow { at, factor, .. } if at.contains(&location) => Some(*factor),
+        _ => None,
+    });
+    factors.fold(1.0, f64::max)
+}
+
+/// Estimates the utilization of the busiest machine at its worst time, or returns 0 if no request
+/// can queue. The estimate omits retries and cold caches, so it tends to be low.
+pub fn peak_utilization(case: &Case) -> f64 {
+    let loads = LazyCell::new(|| peak_loads(case));
+    case.limited_stations()
+        .map(|(station, servers)| loads[station] / f64::from(servers))
+        .fold(0.0, f64::max)
+}

@@ -1,0 +1,877 @@
+//! How trials start: in the steady state, or with empty caches.
+//!
+//! The clients of a namespace start before time zero, and nothing is measured until then. This
+//! is the namespace's *settling time*, after which its caches, values, replicas, flows and
+//! queues no longer show how they started. It does not depend on the duration.
+//!
+//! Clients also continue past the measured time, for a *cooldown*. Otherwise the last retries would
+//! find idle servers, and the last updates would have no other writers to conflict with.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{Duration, LocationIx, NamespaceIx, RateLimit, Time};
+use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
+use edgelag_model::case::{Case, ClientGroup, Delays, KeyMix, Namespace, TrafficStream};
+use edgelag_model::conflicts::UpdatesSpec;
+use edgelag_model::faults::{FaultEffect, FaultSchedule, LinkImpairment};
+use edgelag_model::quota::{ExhaustedLimits, PartitionLimit, QuotaSpec};
+use edgelag_model::station::{StationOwner, StationSpec};
+use edgelag_model::workload::{ArrivalProcess, OpKind};
+
+use crate::offered_load::{FULL_LOAD, estimate_loads};
+use crate::tuning::{
+    LAG_SETTLING_TIME, MAX_COMPULSORY_MISS_RATE, MAX_SETTLING_TIME, MAX_STALL_SERVICES,
+    MIN_DISTANCE_FROM_SATURATION, RELAXATION_TIMES, TURNOVERS,
+};
+
+/// An estimated number of requests is too large by at most this factor.
+const SEARCH_STEP: f64 = 1.25;
+
+/// The state in which a case's trials start.
+#[derive(Debug)]
+pub struct StartPlan {
+    /// Indexed by namespace.
+    namespaces: Vec<NamespaceStart>,
+    /// See [`Case::queues_begin`].
+    queues_begin: Time,
+}
+
+#[derive(Debug)]
+struct NamespaceStart {
+    /// When its clients start, at or before time zero.
+    starts_at: Time,
+    cooldown: Duration,
+    /// `None` if no write expires.
+    initial_values: Option<InitialValues>,
+    exhausted: ExhaustedLimits,
+}
+
+/// The values that exist in a steady state, if writes expire.
+#[derive(Debug)]
+struct InitialValues {
+    /// The fraction of keys whose last write stored a value that never expires.
+    permanent_fraction: f64,
+    /// The expected number of values that are yet to expire.
+    unexpired: f64,
+}
+
+impl StartPlan {
+    /// Plans the start of a case that has no start plan applied yet.
+    pub fn new(case: &Case) -> StartPlan {
+        let mut plan = StartPlan {
+            namespaces: case
+                .namespace_indices()
+                .map(|index| NamespaceStart::new(case, index))
+                .collect(),
+            queues_begin: Time::MIN,
+        };
+
+        let competing: Vec<NamespaceIx> = case
+            .namespace_indices()
+            .filter(|&index| shares_resources(case, index))
+            .collect();
+        let max_cooldown = competing
+            .iter()
+            .map(|&index| plan.namespaces[index].cooldown)
+            .max()
+            .unwrap_or_default();
+        for index in competing {
+            plan.namespaces[index].cooldown = max_cooldown;
+        }
+
+        // Each pass carries the earliest start one namespace further along a chain.
+        while extend_dependencies(case, &mut plan.namespaces) {}
+
+        // Empty caches would flood the servers, whose backlog can outlast the settling time or
+        // start a retry storm. Closed loops can't flood them, but would race ahead without queues.
+        if !case.starts_cold && case.has_queues() && case.closed_loop_clients().next().is_none() {
+            let warm_times = namespaces_with_queued_misses(case)
+                .map(|index| plan.namespaces[index].starts_at + cache_settling_time(case, index));
+            plan.queues_begin = warm_times.max().unwrap_or(Time::MIN).min(Time::ZERO);
+        }
+        plan
+    }
+
+    /// Stores the plan in the case that it was made for.
+    pub fn apply(self, case: &mut Case) {
+        case.queues_start_at = self.queues_begin;
+        for (namespace, start) in case.namespaces.iter_mut().zip(self.namespaces) {
+            namespace.starts_at = start.starts_at;
+            namespace.cooldown = start.cooldown;
+            namespace.exhausted = start.exhausted;
+            if let Some(values) = start.initial_values {
+                namespace
+                    .catalog
+                    .keep_existing(values.permanent_fraction, values.unexpired);
+            }
+        }
+    }
+}
+
+impl NamespaceStart {
+    fn new(case: &Case, index: NamespaceIx) -> NamespaceStart {
+        let cooldown = cooldown(case, index);
+        if case.starts_cold || !can_start_early(case, index) {
+            return NamespaceStart {
+                starts_at: Time::ZERO,
+                cooldown,
+                initial_values: None,
+                exhausted: ExhaustedLimits::default(),
+            };
+        }
+        NamespaceStart {
+            starts_at: Time::ZERO.earlier_by(settling_time(case, index)),
+            cooldown,
+            initial_values: initial_values(case, index),
+            exhausted: exhausted_limits(case, index),
+        }
+    }
+}
+
+/// In the steady state, the value of a key is that of its last write. If that write expires, it
+/// either happened during the settling time or is gone, so the key needs no initial value.
+fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
+    if case.writers(index).all(|group| group.expires.is_none()) {
+        return None;
+    }
+
+    let total_rate: f64 = case
+        .writers(index)
+        .map(ClientGroup::writes_per_second)
+        .sum();
+    let permanent_rate: f64 = case
+        .writers(index)
+        .filter(|group| group.expires.is_none())
+        .flat_map(|group| &group.streams)
+        .map(|stream| {
+            stream.per_second
+                * (stream.mix.fraction(OpKind::Write) + stream.mix.fraction(OpKind::Update))
+        })
+        .sum();
+
+    let permanent_fraction = if total_rate > 0.0 {
+        (permanent_rate / total_rate).min(1.0)
+    } else {
+        0.0
+    };
+    Some(InitialValues {
+        permanent_fraction,
+        unexpired: unexpired_values(case, index),
+    })
+}
+
+/// The expected number of keys that have had an expiring write within its expiry.
+fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
+    let keys = &case.namespaces[index].catalog;
+    let count = keys.count() as f64;
+
+    let mut miss_fills = 0.0;
+    let mut unwritten_fraction = 1.0;
+    for writers in case.writers(index) {
+        let Some(expiry) = writers.expires.as_ref().map(Dist::median) else {
+            continue;
+        };
+        let writes = writers.writes_per_second() * expiry.as_secs_f64();
+        if writers.fills_misses_for.is_some() {
+            miss_fills += writes;
+        } else {
+            let write_keys = writers.keys_for(OpKind::Write);
+            let popularity = write_keys.map_or(keys.popularity(), |keys| &keys.popularity);
+            unwritten_fraction *= 1.0 - popularity.expected_distinct(writes, expiry) / count;
+        }
+    }
+    count - unwritten_fraction * (count - miss_fills).max(0.0)
+}
+
+/// Extends each namespace's traffic to cover the namespaces that depend on it. Returns true if
+/// anything changed.
+fn extend_dependencies(case: &Case, starts: &mut [NamespaceStart]) -> bool {
+    // Pairs of a namespace and another one that must have begun by then.
+    let mut dependencies = Vec::new();
+    for consumer in case.namespace_indices() {
+        if let Some(stream) = &case.namespaces[consumer].change_stream {
+            dependencies.push((consumer, stream.source));
+        }
+    }
+    for flow in &case.flows {
+        let first = flow.steps[0].namespace;
+        for step in &flow.steps {
+            dependencies.extend([(first, step.namespace), (step.namespace, first)]);
+        }
+    }
+
+    let mut changed = false;
+    for (namespace, dependency) in dependencies {
+        let NamespaceStart {
+            starts_at,
+            cooldown,
+            ..
+        } = starts[namespace];
+        let dependency = &mut starts[dependency];
+        changed |= starts_at < dependency.starts_at || cooldown > dependency.cooldown;
+        dependency.starts_at = dependency.starts_at.min(starts_at);
+        dependency.cooldown = dependency.cooldown.max(cooldown);
+    }
+    changed
+}
+
+/// The time that the caches of traced namespaces need to fill. A trace has no operations before
+/// time zero, so the warm-up must cover it.
+pub(crate) fn trace_warmup(case: &Case) -> Duration {
+    let traced = case
+        .namespace_indices()
+        .filter(|&index| !can_start_early(case, index) && case.clients(index).next().is_some());
+    let lifetimes = traced.map(|index| longest_lifetime(&case.namespaces[index]));
+    lifetimes.max().unwrap_or_default()
+}
+
+/// Returns how long before time zero a namespace's clients start.
+fn settling_time(case: &Case, index: NamespaceIx) -> Duration {
+    let uncovered = (Time::ZERO + traffic_settling_time(case, index))
+        .max(case.warmup)
+        .since(case.warmup);
+    (data_settling_time(case, index) + zero_if_negligible(case, uncovered)).min(MAX_SETTLING_TIME)
+}
+
+/// Returns how long a namespace's past affects its results.
+pub(crate) fn memory_horizon(case: &Case, index: NamespaceIx) -> Duration {
+    if !can_start_early(case, index) {
+        return Duration::ZERO;
+    }
+
+    (data_settling_time(case, index) + traffic_settling_time(case, index)).min(MAX_SETTLING_TIME)
+}
+
+/// Returns the time until all steps and retries arrive at their full rate, and queues have adjusted.
+fn traffic_settling_time(case: &Case, index: NamespaceIx) -> Duration {
+    // An update conflicts with the puts of updates that started a whole think time before it.
+    let has_think_time = case.clients(index).any(|clients| clients.think.is_some());
+    let generations = if has_think_time { 2 } else { 1 };
+    Delays::planned(case, index).operation * generations + queue_settling_time(case)
+}
+
+/// Returns how long a namespace's clients continue after the measured time.
+fn cooldown(case: &Case, index: NamespaceIx) -> Duration {
+    if !can_start_early(case, index) {
+        return Duration::ZERO;
+    }
+
+    // An update can be overwritten for as long as others may read the value before it.
+    let mut time = Delays::planned(case, index).operation;
+    let has_updates = case
+        .clients(index)
+        .any(|clients| clients.mix.fraction(OpKind::Update) > 0.0);
+    if has_updates && matches!(case.namespaces[index].updates, UpdatesSpec::ReadThenWrite) {
+        let staleness = cache_settling_time(case, index) + replication_time(case, index);
+        time += staleness
+            .min(time_to_rewrite(case, index))
+            .min(case.duration.since(Time::ZERO));
+    }
+    zero_if_negligible(case, time).min(MAX_SETTLING_TIME)
+}
+
+/// Returns the time after which caches, replicas, and sessions no longer show how they started.
+fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
+    let Delays {
+        clock_skew,
+        pin,
+        random_fault,
+        // Values expire where they are written.
+        expiry: _,
+        // `cache_settling_time` and `store_settling_time` cover these.
+        replication: _,
+        change_stream: _,
+        purge: _,
+        purge_repeat: _,
+        // `traffic_settling_time` covers these.
+        operation: _,
+        attempt: _,
+        timeout: _,
+        replica_service: _,
+        cache_service: _,
+        // Drifting clocks have no steady state.
+        clock_drift: _,
+    } = Delays::planned(case, index);
+
+    let mut expiry = Delays::planned(case, case.ultimate_source(index)).expiry;
+    // When a miss comes depends on the value before it.
+    if case
+        .writers(index)
+        .any(|writers| writers.fills_misses_for.is_some())
+    {
+        expiry = expiry * 3;
+    }
+
+    let mut time = cache_settling_time(case, index)
+        + store_settling_time(case, index)
+        + clock_skew
+        + pin
+        + expiry;
+
+    // A fault that's in progress at time zero must have struck a system in its steady state.
+    if !case.is_never_stale(index) {
+        time += zero_if_negligible(case, random_fault);
+    }
+    if time == Duration::ZERO {
+        return Duration::ZERO;
+    }
+
+    // A trial that is shorter than this has no such delays.
+    let network_time = LAG_SETTLING_TIME.min(case.duration.since(Time::ZERO));
+    time + longest_stale_if_error(case, index) + network_time
+}
+
+/// Returns how long writes take to reach a namespace's replicas, including any change streams.
+fn replication_time(case: &Case, index: NamespaceIx) -> Duration {
+    let mut time = Duration::ZERO;
+    for index in case
+        .streams_into(index)
+        .map(|stream| stream.source)
+        .chain([index])
+    {
+        let Namespace {
+            policy, placement, ..
+        } = &case.namespaces[index];
+        let delays = Delays::planned(case, index);
+        let typical_lag = policy.typical_lag(placement.count(), MAX_SETTLING_TIME);
+        time += delays.change_stream + typical_lag.max(delays.replication.unwrap_or_default());
+    }
+    time
+}
+
+/// The time after which the replicas of a namespace no longer show that they started alike.
+fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
+    let mut time = replication_time(case, index);
+
+    // What a replica has missed stays old until it is repaired, or written again.
+    let namespace = &case.namespaces[index];
+    let repair_time = if has_permanent_partition(case) {
+        Duration::MAX
+    } else {
+        namespace.policy.time_to_repair()
+    };
+    if !case.is_never_stale(index) {
+        time = time.max(repair_time.min(time_to_rewrite(case, index)));
+    }
+
+    // Even a bucket for one write remembers the last few.
+    if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
+        let write_interval = 1.0 / limit.as_per_second();
+        if write_interval > LAG_SETTLING_TIME.as_secs_f64() {
+            time += Duration::from_secs_f64(RELAXATION_TIMES * write_interval);
+        }
+    }
+
+    let loads = quota_loads(case, index);
+    if loads.iter().any(QuotaLoad::starts_empty) {
+        time += Duration::from_secs_f64(RELAXATION_TIMES * backoff_seconds(case, index));
+    }
+    let quota_time = loads.iter().map(QuotaLoad::settling_time).max();
+    time + quota_time.unwrap_or_default()
+}
+
+/// Whether a permanent fault may keep writes from a replica that still serves reads.
+fn has_permanent_partition(case: &Case) -> bool {
+    let is_partition = |effect: &FaultEffect| match effect {
+        FaultEffect::Link { impairment, .. } => matches!(impairment, LinkImpairment::Down),
+        other => matches!(other, FaultEffect::ChangeStreams { .. }),
+    };
+    let mut permanent_faults = case
+        .faults
+        .iter()
+        .filter(|fault| matches!(fault.schedule, FaultSchedule::Always));
+    permanent_faults.any(|fault| is_partition(&fault.effect))
+}
+
+/// The time after which nearly all keys have been written, if they are equally popular; zero
+/// without writes.
+fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Duration {
+    let write_rate = case.write_rate(index);
+    if write_rate == 0.0 {
+        return Duration::ZERO;
+    }
+    let write_interval = case.namespaces[index].catalog.count() as f64 / write_rate;
+    Duration::from_secs_f64(RELAXATION_TIMES * write_interval)
+}
+
+/// The longest time for which the past of a case matters.
+pub(crate) fn time_scale(case: &Case) -> Duration {
+    case.namespace_indices()
+        .map(|index| memory_horizon(case, index))
+        .max()
+        .unwrap_or_default()
+}
+
+/// The time that the slowest queue needs to reach its steady length.
+///
+/// The relaxation time of an M/M/c queue is S / (c (1 − √ρ)²) (P. Morse, Stochastic properties of
+/// waiting lines, Operations Research 3(3), 1955). A queue with K slots has settled once it could
+/// have filled or emptied, after K S / (c |ρ − 1|). Any other overloaded queue never settles.
+fn queue_settling_time(case: &Case) -> Duration {
+    let mut longest: f64 = 0.0;
+    for (station, servers, utilization) in utilizations(case) {
+        let servers = servers / f64::from(station.sharding.machines);
+        let times = station.mean_service.into_iter().flatten();
+        let service = times.fold(0.0, f64::max);
+        let distance = (1.0 - utilization).abs().max(MIN_DISTANCE_FROM_SATURATION);
+
+        let slack = 1.0 - (1.0 - distance).max(0.0).sqrt();
+        let relaxation_time =
+            (utilization < FULL_LOAD).then(|| service / (servers * slack * slack));
+        let fill_time = station
+            .queue
+            .map(|slots| f64::from(slots) * service / (servers * distance));
+        if let Some(time) = relaxation_time
+            .into_iter()
+            .chain(fill_time)
+            .reduce(f64::min)
+        {
+            // A heavy tail has stalls of any length, but no trial can afford to wait them out.
+            let max_stall = (MAX_STALL_SERVICES * service).min(case.duration.as_secs_f64());
+            let stall = station
+                .stall()
+                .map_or(0.0, |stall| stall.seconds.min(max_stall));
+            longest = longest.max(time).max(service).max(stall);
+        }
+
+        // Clients that are backing off act as a much longer queue, which must fill up, too.
+        if utilization >= FULL_LOAD && station.queue.is_some() {
+            let namespaces = case
+                .namespace_indices()
+                .filter(|&index| station.serves(index));
+            longest = namespaces
+                .map(|index| backoff_seconds(case, index))
+                .fold(longest, f64::max);
+        }
+    }
+    let server_time = Duration::from_secs_f64(RELAXATION_TIMES * longest);
+    server_time.max(post_fill_settling_time(case))
+}
+
+/// Returns the mean time that a request which keeps failing spends between its attempts.
+fn backoff_seconds(case: &Case, index: NamespaceIx) -> f64 {
+    case.clients(index)
+        .filter_map(|clients| clients.retries)
+        .map(|rule| {
+            (0..rule.retries)
+                .map(|retry| rule.mean_backoff_nanos(retry) / 1e9)
+                .sum()
+        })
+        .fold(0.0, f64::max)
+}
+
+/// The steady load on one limit of a quota.
+struct QuotaLoad {
+    /// `None` for `writes_per_key`.
+    partition_limit: Option<PartitionLimit>,
+    rate: RateLimit,
+    /// The load on its busiest bucket, as a multiple of `rate`.
+    load: f64,
+    /// Whether buckets may have less, because keys differ or caches take some.
+    is_upper_bound: bool,
+}
+
+fn quota_loads(case: &Case, index: NamespaceIx) -> Vec<QuotaLoad> {
+    let namespace = &case.namespaces[index];
+    let Some(quota) = namespace.quota else {
+        return Vec::new();
+    };
+    let reads = case.clients(index).map(ClientGroup::reads_per_second).sum();
+
+    let mut loads = Vec::new();
+    for limit in PartitionLimit::ALL {
+        loads.extend(quota.rate_for(limit).map(|rate| QuotaLoad {
+            partition_limit: Some(limit),
+            rate,
+            load: case.quota_load(index, limit, reads).busy / rate.burst(),
+            is_upper_bound: namespace.has_caches() || quota.partitions > 1,
+        }));
+    }
+
+    let hottest_key_rate = case.write_rate(index) * case.hottest_key_fraction(index, OpKind::Write);
+    loads.extend(quota.writes_per_key.map(|rate| QuotaLoad {
+        partition_limit: None,
+        rate,
+        load: hottest_key_rate / rate.as_per_second(),
+        is_upper_bound: true,
+    }));
+    loads
+}
+
+impl QuotaLoad {
+    /// Just above the limit, a full bucket would take very long to drain, and hide the throttling.
+    fn starts_empty(&self) -> bool {
+        self.load >= 1.0
+    }
+
+    /// The level of a bucket is a random walk, which forgets its start after about 1 / (ρ − 1)²
+    /// steps, or once it could have crossed the bucket.
+    fn settling_time(&self) -> Duration {
+        /// After this many periods, a bucket with half of the allowed load is full again.
+        const PERIODS_TO_REFILL: f64 = 2.0;
+
+        // Below the limit, a bucket is empty with a probability of about e^(−2 (1 − ρ) burst).
+        let spare_tokens = self.rate.burst() - 1.0;
+        if (1.0 - self.load) * spare_tokens > RELAXATION_TIMES {
+            return Duration::ZERO;
+        }
+
+        let distance = (self.load - 1.0).abs().max(MIN_DISTANCE_FROM_SATURATION);
+        let mut requests =
+            (RELAXATION_TIMES / (distance * distance)).min(spare_tokens * spare_tokens);
+        if self.starts_empty() && self.is_upper_bound {
+            requests += PERIODS_TO_REFILL * spare_tokens;
+        }
+        Duration::from_secs_f64(requests / self.rate.as_per_second())
+    }
+}
+
+fn exhausted_limits(case: &Case, index: NamespaceIx) -> ExhaustedLimits {
+    let mut loads = quota_loads(case, index);
+    loads.retain(QuotaLoad::starts_empty);
+    ExhaustedLimits {
+        per_partition: loads
+            .iter()
+            .filter_map(|load| load.partition_limit)
+            .collect(),
+        per_key: loads.iter().any(|load| load.partition_limit.is_none()),
+    }
+}
+
+/// The time that queues get after the caches have filled. The load behind caches has only a lower
+/// bound, so it is a share of the time that those take.
+fn post_fill_settling_time(case: &Case) -> Duration {
+    const FILL_TIME_FRACTION: f64 = 0.25;
+
+    if !case.has_queues() {
+        return Duration::ZERO;
+    }
+    let fill_time = namespaces_with_queued_misses(case)
+        .map(|index| cache_settling_time(case, index))
+        .max();
+    Duration::from_secs_f64(FILL_TIME_FRACTION * fill_time.unwrap_or_default().as_secs_f64())
+}
+
+/// Returns the namespaces whose caches fill before time zero and whose misses can wait in a queue.
+fn namespaces_with_queued_misses(case: &Case) -> impl Iterator<Item = NamespaceIx> {
+    let owns_servers = |index| {
+        case.limited_stations().any(|(station, _)| {
+            matches!(case.stations[station].owner, StationOwner::Namespace(owner, _) if owner == index)
+        })
+    };
+
+    case.namespace_indices()
+        .filter(|&index| case.namespaces[index].has_caches() && can_start_early(case, index))
+        .filter(move |&index| owns_servers(index) || shares_resources(case, index))
+}
+
+/// How many times as long as an incident the servers may need to work off its backlog. During the
+/// incident, `excess` gives the load that they cannot serve, from their usual utilization.
+pub(crate) fn backlog_factor(case: &Case, excess: impl Fn(f64) -> f64) -> f64 {
+    /// Busier servers would take practically forever.
+    const MIN_SPARE_CAPACITY: f64 = 0.05;
+
+    let loads = utilizations(case).into_iter().map(|(_, _, load)| load);
+    let stable_loads = loads.filter(|&load| load < FULL_LOAD);
+    stable_loads
+        .map(|load| excess(load) / (1.0 - load).max(MIN_SPARE_CAPACITY))
+        .fold(0.0, f64::max)
+}
+
+/// Each pool of a limited number of servers, with that number and their usual utilization.
+fn utilizations(case: &Case) -> Vec<(&StationSpec, f64, f64)> {
+    if case.limited_stations().next().is_none() {
+        return Vec::new();
+    }
+
+    let loads = estimate_loads(case).stations;
+    let pools = case.limited_stations().map(|(station, servers)| {
+        let servers = f64::from(servers);
+        (
+            &case.stations[station],
+            servers,
+            loads[station].lower_bound() / servers,
+        )
+    });
+    pools.collect()
+}
+
+/// Returns zero instead of a time that is too short to affect the results.
+///
+/// A different settling time changes a trial's arrivals. So negligible times get none, and cases
+/// that differ only in them still compare the same operations.
+fn zero_if_negligible(case: &Case, time: Duration) -> Duration {
+    /// The share of the measured time that may be unsettled.
+    const NEGLIGIBLE_FRACTION: f64 = 0.01;
+
+    let measured_time = case.duration.since(case.warmup);
+    if time.as_secs_f64() <= NEGLIGIBLE_FRACTION * measured_time.as_secs_f64() {
+        return Duration::ZERO;
+    }
+    time
+}
+
+/// Whether a namespace has clients that can start before time zero. Clients that replay a trace
+/// cannot, because a trace has no operations before time zero.
+fn can_start_early(case: &Case, index: NamespaceIx) -> bool {
+    case.clients(index)
+        .any(|clients| case.arrival_source(clients).trace.is_none())
+}
+
+fn location_indices(case: &Case) -> impl Iterator<Item = LocationIx> + use<> {
+    (0..case.locations.len()).map(LocationIx::from_position)
+}
+
+/// How long a cache may serve an expired entry because fetches fail. Zero if none can fail.
+fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Duration {
+    let namespace = &case.namespaces[index];
+    let limits_reads = |quota: QuotaSpec| quota.reads.is_some() || quota.requests.is_some();
+    let may_fail_fetches = !case.faults.is_empty()
+        || namespace.timeout.is_some()
+        || namespace.quota.is_some_and(limits_reads)
+        || (namespace.may_fail && case.has_stations_or_links());
+    if !may_fail_fetches {
+        return Duration::ZERO;
+    }
+
+    // Once every key has an entry to fall back on, a longer window changes nothing.
+    match namespace.lifetimes().map(|tier| tier.extra_on_error).max() {
+        None | Some(Duration::ZERO) => Duration::ZERO,
+        Some(window) => window.min(time_to_fill(case, index, cache_turnover_time(case, index))),
+    }
+}
+
+/// The time after which the caches of a namespace no longer show that they started empty.
+pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
+    let namespace = &case.namespaces[index];
+    if !namespace.has_caches() {
+        return Duration::ZERO;
+    }
+
+    // However slowly a cache fills, each of its entries has expired twice after two lifetimes.
+    let lifetime = effective_lifetime(case, index);
+    let turnover = cache_turnover_time(case, index);
+    let expiry_bound = turnover.clamp(lifetime, lifetime + lifetime);
+
+    // Unless something removes old values, they grow as old as the TTL allows.
+    let write_rate = case.write_rate(index);
+    let is_renewed = |tier: &TierSpec| {
+        let is_purged = tier.purge.as_ref().is_some_and(PurgeSpec::may_arrive);
+        is_purged || tier.refresh_every.is_some()
+    };
+    let keeps_stale_values = write_rate > 0.0 && !namespace.tiers().all(is_renewed);
+    // A closed loop is far slower than its nominal rate for as long as it misses.
+    let is_hard_to_estimate = (turnover > Duration::ZERO && !has_predictable_turnover(case, index))
+        || case.clients(index).any(ClientGroup::has_closed_loop);
+    if lifetime < Duration::MAX && (keeps_stale_values || is_hard_to_estimate) {
+        return expiry_bound;
+    }
+
+    let mut traffic_bound = time_to_fill(case, index, turnover).max(time_to_rewrite(case, index));
+    for tier in namespace.tiers() {
+        traffic_bound += tier.refresh_every.max(tier.sliding_ttl).unwrap_or_default();
+    }
+    let delays = Delays::planned(case, index);
+    traffic_bound += delays.purge + delays.purge_repeat;
+
+    // A value that stays is noticed only once the versions that it refers to are gone.
+    let steps = case.flows.iter().flat_map(|flow| &flow.steps);
+    if keeps_stale_values {
+        traffic_bound += steps
+            .filter_map(|step| step.requirement?.keep)
+            .max()
+            .unwrap_or_default();
+    }
+    traffic_bound.min(expiry_bound)
+}
+
+/// Whether [`cache_turnover_time`] is accurate: for LRU or FIFO caches with steady reads of one
+/// namespace.
+fn has_predictable_turnover(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    let mut edges =
+        location_indices(case).filter_map(|at| namespace.limited_caches(Tier::Edge, at));
+    let is_steady = |stream: &TrafficStream| {
+        matches!(stream.process, ArrivalProcess::Steady(_)) && stream.key().is_none()
+    };
+    let is_plain = |clients: &ClientGroup| {
+        clients.keys_for(OpKind::Read).is_none() && clients.streams.iter().all(is_steady)
+    };
+
+    case.namespaces.len() == 1
+        && case.write_rate(index) == 0.0
+        && case.session_clients().next().is_none()
+        && case.clients(index).all(is_plain)
+        && edges.all(|edge| {
+            matches!(
+                edge.capacity.eviction,
+                EvictionSpec::Lru | EvictionSpec::Fifo
+            )
+        })
+}
+
+/// The time after which the caches have all keys, or have evicted what they got first.
+fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration {
+    let namespace = &case.namespaces[index];
+    let key_count = namespace.catalog.count() as f64;
+    let sub_caches = namespace.tiers().map(|tier| tier.sub_caches).max();
+    let requests = requests_to_see_all(&KeyMix::for_reads(case, index));
+
+    let mut longest = Duration::ZERO;
+    for location in location_indices(case) {
+        let rate = gets_per_second_at(case, index, location) / f64::from(sub_caches.unwrap_or(1));
+        let edge = namespace.limited_caches(Tier::Edge, location);
+        let evicting_edge =
+            edge.filter(|cache| cache.entries < key_count && namespace.tiers().count() == 1);
+        let time = match evicting_edge.map(|edge| edge.capacity.eviction) {
+            _ if rate == 0.0 => Duration::ZERO,
+            Some(EvictionSpec::Lru) => turnover,
+            // The other policies remember older reads, too.
+            Some(_) => turnover + turnover,
+            None => Duration::from_secs_f64(requests / rate),
+        };
+        longest = longest.max(time);
+    }
+    longest
+}
+
+/// The number of requests after which hardly any is the first one for its key.
+fn requests_to_see_all(keys: &KeyMix) -> f64 {
+    let distinct = |requests| keys.expected_distinct(requests, Duration::ZERO);
+    let mut requests = 1.0;
+    loop {
+        let next = SEARCH_STEP * requests;
+        if distinct(next) - distinct(requests) <= MAX_COMPULSORY_MISS_RATE * (next - requests) {
+            return next;
+        }
+        requests = next;
+    }
+}
+
+/// The longest time for which caches serve a value after a replica has sent it, summed over all
+/// tiers. Only failing fetches can extend this time. [`Duration::MAX`] if entries need not end.
+fn longest_lifetime(namespace: &Namespace) -> Duration {
+    let mut lifetime = Duration::ZERO;
+    for tier in namespace.lifetimes() {
+        // With polls, even the entry of a key that was read only once stays.
+        if tier.is_unbounded() {
+            return Duration::MAX;
+        }
+        lifetime += tier.max_added;
+    }
+    lifetime
+}
+
+/// Like [`longest_lifetime`], but ends each revalidation window at the key's next read. A key that
+/// is read every 2 seconds never uses a window of 30 days.
+fn effective_lifetime(case: &Case, index: NamespaceIx) -> Duration {
+    let namespace = &case.namespaces[index];
+    let lifetime = longest_lifetime(namespace);
+    if lifetime == Duration::MAX
+        || namespace
+            .tiers()
+            .all(|tier| tier.stale_while_revalidate == Duration::ZERO)
+    {
+        return lifetime;
+    }
+
+    let mut request_gap = time_to_fill(case, index, cache_turnover_time(case, index));
+    let mut total = Duration::ZERO;
+    for tier in namespace.tiers() {
+        let window = tier.stale_while_revalidate;
+        let fresh_time = tier.lifetimes().max_added - window;
+        total += fresh_time + window.min(request_gap);
+
+        // The next tier gets no requests while this one is fresh.
+        request_gap += tier.lifetimes().max_fresh;
+    }
+    total
+}
+
+/// The time that the slowest edge cache needs to replace its contents [`TURNOVERS`] times. Caches
+/// that can hold all keys do not count.
+///
+/// One turnover lasts until as many different keys have been requested as fit into the cache. This
+/// is known as the characteristic time of the cache (H. Che, Y. Tung, Z. Wang, Hierarchical web
+/// caching systems, IEEE JSAC 20(7), 2002).
+fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Duration {
+    let key_count = case.namespaces[index].catalog.count() as f64;
+    let keys = KeyMix::for_reads(case, index);
+
+    // `requests_to_fill` is slow, and most locations have the same capacity, so its results are
+    // reused.
+    let mut requests_by_capacity = BTreeMap::new();
+    let mut longest_seconds: f64 = 0.0;
+    for location in location_indices(case) {
+        let Some(edge) = case.namespaces[index].limited_caches(Tier::Edge, location) else {
+            continue;
+        };
+        let rate_per_cache = gets_per_second_at(case, index, location) / f64::from(edge.count);
+
+        if edge.entries < key_count && rate_per_cache > 0.0 {
+            let requests = *requests_by_capacity
+                .entry(edge.entries.to_bits())
+                .or_insert_with(|| requests_to_fill(edge.entries, &keys, key_count));
+            longest_seconds = longest_seconds.max(requests / rate_per_cache);
+        }
+    }
+    Duration::from_secs_f64(TURNOVERS * longest_seconds)
+}
+
+/// Estimates how many requests it takes to see `entries` different keys, out of `key_count` keys in
+/// all.
+pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
+    /// The search stops at this share of all keys, because the rarest keys may take extremely long
+    /// to appear.
+    const MAX_KEY_FRACTION: f64 = 0.9;
+    const MAX_REQUESTS: f64 = 1e12;
+
+    let target = entries.min(MAX_KEY_FRACTION * key_count);
+    if target == 0.0 {
+        return 0.0;
+    }
+
+    let mut requests = target;
+    loop {
+        if keys.expected_distinct(requests, Duration::ZERO) >= target {
+            return requests;
+        }
+        requests *= SEARCH_STEP;
+        if requests >= MAX_REQUESTS {
+            return MAX_REQUESTS;
+        }
+    }
+}
+
+/// The mean rate at which clients at `location` read from a namespace. The read that begins an
+/// update counts, too. Peaks do not count, because the settling time has none.
+fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> f64 {
+    case.clients(index)
+        .flat_map(|clients| &clients.streams)
+        .filter(|stream| stream.location == location && stream.peak.is_none())
+        .map(TrafficStream::gets_per_second)
+        .sum()
+}
+
+/// Returns true if a namespace competes with others for a location's servers, link, or cache space.
+fn shares_resources(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    let shared_servers: Vec<LocationIx> = case
+        .limited_stations()
+        .map(|(station, _)| &case.stations[station])
+        .filter(|station| station.owner == StationOwner::Location)
+        .map(|station| station.at)
+        .collect();
+
+    let clients = case.clients(index).flat_map(|clients| &clients.at);
+    let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
+    clients
+        .chain(uppers)
+        .chain(&namespace.placement.at)
+        .any(|at| {
+            shared_servers.contains(at)
+                || case.bandwidth(*at).is_some()
+                || case.capacities.get(at.index()).is_some_and(Option::is_some)
+        })
+}

@@ -1,0 +1,133 @@
+//! The folds at the end of the page: all metrics, the scenario, and the files.
+
+use maud::{Markup, html};
+use serde::Deserialize;
+
+use super::gallery::inline_svg;
+use super::tables::{IntervalDisplay, split_wide_tables, table};
+use crate::TABLES;
+use crate::charts::{Chart, Plot};
+use crate::summary::visuals::Visuals;
+use crate::summary::{RunSummary, SummaryTable};
+
+/// The texts of further variants are only in `run.json`.
+const MAX_VARIANTS: usize = 20;
+
+/// One of several scenarios that are compared.
+#[derive(Debug, Deserialize)]
+pub(super) struct VariantText {
+    name: String,
+    resolved: String,
+}
+
+/// The tables of the terminal. They start out folded if grids already show their values.
+pub(super) fn results(summary: &RunSummary, visuals: &Visuals) -> Markup {
+    let has_heatmaps = visuals
+        .charts
+        .iter()
+        .any(|chart| matches!(chart.plot, Plot::Heatmap(_)));
+    html! {
+        @if !summary.tables.is_empty() {
+            details #table open[!has_heatmaps] {
+                summary { "Results" }
+                div .blocks {
+                    @for block in &split_wide_tables(&summary.tables) { (table(block, IntervalDisplay::InTooltips)) }
+                }
+                p .legend { (summary.legend.join(" · ")) }
+            }
+        }
+    }
+}
+
+pub(super) fn chart(chart: &Chart) -> Markup {
+    html! {
+        details {
+            summary { (chart.title) }
+            p .subtitle dir="auto" { (chart.subtitle) }
+            (inline_svg(chart))
+        }
+    }
+}
+
+pub(super) fn all_metrics(tables: &[SummaryTable]) -> Markup {
+    html! {
+        @if !tables.is_empty() {
+            details #all-metrics {
+                summary { "All metrics, with 95% confidence intervals" }
+                @for block in &split_wide_tables(tables) { (table(block, IntervalDisplay::BelowValues)) }
+            }
+        }
+    }
+}
+
+pub(super) fn by_location(values: Option<&SummaryTable>) -> Markup {
+    html! {
+        @if let Some(values) = values {
+            details #by-location {
+                summary { "Metrics by location" }
+                (table(values, IntervalDisplay::BelowValues))
+            }
+        }
+    }
+}
+
+/// `resolved` is the whole scenario; if it is empty, each variant has a text of its own.
+pub(super) fn scenario(resolved: &str, variants: &[VariantText]) -> Markup {
+    html! {
+        details {
+            summary { "The scenario file" }
+            p .soft { "With the settings of the command, and of the files that it extends." }
+            @if resolved.is_empty() {
+                @for variant in variants.iter().take(MAX_VARIANTS) {
+                    h3 dir="auto" { (variant.name) }
+                    pre { (variant.resolved) }
+                }
+                @if variants.len() > MAX_VARIANTS { p .soft { "The others are in run.json." } }
+            } @else {
+                pre { (resolved) }
+            }
+        }
+    }
+}
+
+pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
+    html! {
+        details {
+            summary { "Data and charts to download" }
+            p .soft {
+                "These files are next to this page, in the results folder. "
+                "Their links do not work if the page was sent alone."
+            }
+            dl .files {
+                @for name in files {
+                    @if let Some(about) = describe_file(name, charts) {
+                        dt { a href=(name) { (name) } }
+                        dd { (about) }
+                    }
+                }
+                dt { a href="run.json" { "run.json" } }
+                dd { "The data of this page, and everything that is needed to repeat the run." }
+            }
+        }
+    }
+}
+
+/// The names of charts may be forged, and must not lead to another folder or site.
+fn is_safe_file_stem(name: &str) -> bool {
+    name.bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+}
+
+/// `None` unless the file is a table or a chart: the list of files may be forged.
+fn describe_file(file: &str, charts: &[&Chart]) -> Option<String> {
+    if let Some(table) = TABLES.iter().find(|table| table.name == file) {
+        return Some(table.about.replace('`', ""));
+    }
+
+    let name = file
+        .strip_suffix(".svg")
+        .or(file.strip_suffix(".png"))
+        .filter(|name| is_safe_file_stem(name))?;
+    let chart = charts.iter().find(|chart| chart.name == name)?;
+    Some(chart.title.clone())
+}

@@ -1,0 +1,321 @@
+//! Charts one metric across a sweep: as a curve over one setting, or a grid over two.
+
+use std::cmp::Reverse;
+
+use itertools::Itertools;
+
+use edgelag_experiment::{Candidate, Status};
+use edgelag_model::case::{MetricSelector, Stat};
+use edgelag_scenario::Search;
+
+use super::chart_data::{ChartData, spaced_indices};
+use crate::charts::heatmap::{Heatmap, HeatmapCell, MAX_SIDE};
+use crate::charts::setting::{SettingChart, SettingPoint};
+use crate::charts::values::AxisQuantity;
+use crate::charts::{Chart, Plot, Tone};
+use crate::summary::findings::spread_ratio;
+use crate::summary::matrix::{MetricRole, Series};
+use crate::summary::names::{CaseGrid, series_name, setting_name, with_space_before_unit};
+use crate::summary::{VerdictMark, with_nbsp};
+use crate::text::format::capitalized;
+
+pub(super) const NAMES: [&str; 3] = ["comparison-1", "comparison-2", "comparison-3"];
+
+/// A curve can't show more values of a setting.
+const MAX_POINTS: usize = 200;
+
+/// Cases that differ only in one number.
+struct Sweep {
+    /// Such as `TTL`.
+    setting: String,
+    points: Vec<SweepPoint>,
+}
+
+struct SweepPoint {
+    case: usize,
+    /// In the base unit of the setting.
+    number: f64,
+    text: String,
+}
+
+pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
+    if let Some(search) = &data.run.scenario.search
+        && search.series.len() > 1
+    {
+        return search_curves(data, search);
+    }
+
+    let subjects = &data.matrix.entries;
+    let sweep = Sweep::from_run(data);
+    let grid = data.run.names.grid();
+
+    let metrics = deciding_metrics(data, &(0..subjects.len()).collect_vec());
+    let chart = |(name, series): (&str, &Series)| match (&sweep, &grid) {
+        (Some(sweep), _) => Some(curve(data, name, series, sweep)),
+        (_, Some(grid)) => Some(heatmap(data, name, series, grid)),
+        (None, None) => None,
+    };
+    NAMES.into_iter().zip(metrics).filter_map(chart).collect()
+}
+
+/// The metrics that decide among some cases: the objective, the thresholds that the most cases
+/// fail, harms, and then whatever else differs. If nothing does, that is the result.
+pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<&'s Series<'s>> {
+    let failures = |series: &Series| {
+        let statuses = cases.iter().map(|&case| series.cells[case].status);
+        statuses
+            .filter(|&status| status == Some(Status::Fail))
+            .count()
+    };
+    // Unless the scenario asks for it, another percentile of the same times would add little.
+    let dedup_key = |series: &Series| match series.role {
+        MetricRole::Default => MetricSelector {
+            metric: series.metric().with_stat(Stat::P50),
+            ..series.selector.clone()
+        },
+        _ => series.selector.clone(),
+    };
+
+    let measured_series = data
+        .matrix
+        .series
+        .iter()
+        .filter(|series| series.values().next().is_some());
+    let mut metrics: Vec<&Series> = Vec::new();
+    for series in measured_series.clone().sorted_by_key(|series| {
+        (
+            series.role != MetricRole::Objective,
+            Reverse(failures(series)),
+            !series.has_alert(),
+        )
+    }) {
+        if !series.varies() && failures(series) == 0 {
+            continue;
+        }
+        match metrics
+            .iter_mut()
+            .find(|other| dedup_key(other) == dedup_key(series))
+        {
+            None => metrics.push(series),
+            // The summary, too, states the percentile that differs the most.
+            Some(current) if spread_ratio(series, cases) > spread_ratio(current, cases) => {
+                *current = series
+            }
+            Some(_) => {}
+        }
+    }
+
+    if metrics.is_empty() {
+        metrics.extend(measured_series.take(1));
+    }
+    metrics
+}
+
+/// For each of the best systems or variants, the curve of the metric that limits its search.
+fn search_curves(data: &ChartData, search: &Search) -> Vec<Chart> {
+    let candidates = &data.run.decision.candidates;
+
+    let mut sweeps = Vec::new();
+    for search_series in &search.series {
+        let points = search_series.points.iter().filter_map(|point| {
+            let cases = point.cases.as_ref().ok()?;
+            Some(SweepPoint {
+                case: candidates
+                    .iter()
+                    .map(Candidate::position)
+                    .position(|position| cases.contains(&position))?,
+                number: point.value.number,
+                text: with_space_before_unit(&point.value.text),
+            })
+        });
+        let sweep = Sweep {
+            setting: setting_name(search.name()),
+            points: points.collect(),
+        };
+        sweeps.push((search_series, sweep));
+    }
+
+    let best = data.best_first();
+    let rank = |sweep: &Sweep| {
+        best.iter()
+            .position(|&case| sweep.points.iter().any(|point| point.case == case))
+    };
+    sweeps.sort_by_key(|(_, sweep)| rank(sweep).unwrap_or(usize::MAX));
+
+    let mut charts = Vec::new();
+    for (name, (search_series, sweep)) in NAMES.into_iter().zip(sweeps) {
+        let cases = sweep.points.iter().map(|point| point.case).collect_vec();
+        if let Some(series) = deciding_metrics(data, &cases).first()
+            && !cases.is_empty()
+        {
+            let mut chart = curve(data, name, series, &sweep);
+            chart.title += &format!(": {}", series_name(data.run.scenario, &search_series.label));
+            charts.push(chart);
+        }
+    }
+    charts
+}
+
+impl Sweep {
+    /// `None` unless one number is all that varies.
+    fn from_run(data: &ChartData) -> Option<Sweep> {
+        let names = &data.run.names;
+        let point = |case: usize| {
+            let (number, text) = names
+                .swept_value(case)
+                .filter(|(number, _)| number.is_finite())?;
+            Some(SweepPoint {
+                case,
+                number,
+                text: text.to_owned(),
+            })
+        };
+
+        let mut points: Vec<_> = (0..data.matrix.entries.len())
+            .map(point)
+            .collect::<Option<_>>()?;
+        points.sort_by(|a, b| a.number.total_cmp(&b.number));
+        Some(Sweep {
+            setting: names.swept_setting()?,
+            points,
+        })
+    }
+}
+
+fn curve(data: &ChartData, name: &str, series: &Series, sweep: &Sweep) -> Chart {
+    let best = sweep
+        .points
+        .iter()
+        .position(|point| data.is_chosen(point.case));
+
+    let mut points = Vec::new();
+    for position in spaced_indices(sweep.points.len(), MAX_POINTS, best) {
+        let SweepPoint {
+            case,
+            number,
+            ref text,
+        } = sweep.points[position];
+        if let Some(value) = data.cell(series, case)
+            && !data.is_forbidden(case)
+        {
+            let violates_limit = matches!(
+                series.role,
+                MetricRole::Threshold(threshold) if !value.number.is_some_and(|measurement| threshold.allows(measurement))
+            );
+            let misses = violates_limit && series.cells[case].status != Some(Status::Pass);
+            points.push(SettingPoint {
+                at: number,
+                name: text.clone(),
+                value,
+                misses,
+                is_chosen: data.is_chosen(case),
+            });
+        }
+    }
+
+    let hint = best.map(|_| "The large dot is the best value that passes.");
+    Chart {
+        name: name.to_owned(),
+        title: format!("{} by {}", data.axis_title(&series.selector), sweep.setting),
+        subtitle: data.subtitle(hint.as_slice(), points.len()),
+        plot: Plot::Setting(SettingChart {
+            name: capitalized(&sweep.setting),
+            quantity: AxisQuantity::new(series.metric().unit()),
+            tone: Tone::for_metric(series.metric()),
+            limit: data.limit(&series.selector),
+            points,
+        }),
+    }
+}
+
+fn heatmap(data: &ChartData, name: &str, series: &Series, grid: &CaseGrid) -> Chart {
+    let mut positions = (0..grid.rows.len()).cartesian_product(0..grid.columns.len());
+    let best = positions
+        .find(|&(row, column)| grid.cases[row][column].is_some_and(|case| data.is_chosen(case)));
+    let rows = spaced_indices(grid.rows.len(), MAX_SIDE, best.map(|(row, _)| row));
+    let columns = spaced_indices(grid.columns.len(), MAX_SIDE, best.map(|(_, column)| column));
+
+    let cell = |case: usize| {
+        let value = series.cells[case].value.as_ref();
+        let is_never = value.is_ok_and(|value| value.is_guaranteed && value.value() == 0.0);
+        let reason = if is_never { mechanism(data, case) } else { "" };
+        HeatmapCell {
+            value: data.cell(series, case),
+            remark: annotation(data, series, case).unwrap_or_else(|| reason.to_owned()),
+            is_never,
+            is_chosen: data.is_chosen(case),
+        }
+    };
+    let row = |&row: &usize| {
+        let cases = columns.iter().map(|&column| grid.cases[row][column]);
+        cases
+            .map(|case| case.map(cell).unwrap_or_default())
+            .collect()
+    };
+
+    let [first, second] = &grid.settings;
+    Chart {
+        name: name.to_owned(),
+        title: format!("{} by {first} and {second}", data.title(&series.selector)),
+        subtitle: subtitle(
+            data,
+            series,
+            best.and(Some("The best cases are outlined.")),
+            rows.len() * columns.len(),
+        ),
+        plot: Plot::Heatmap(Heatmap {
+            tone: Tone::for_metric(series.metric()),
+            rows: rows
+                .iter()
+                .map(|&index| with_nbsp(&grid.rows[index]))
+                .collect(),
+            columns: columns
+                .iter()
+                .map(|&index| with_nbsp(&grid.columns[index]))
+                .collect(),
+            cells: rows.iter().map(row).collect(),
+        }),
+    }
+}
+
+/// How a case replicates; empty if all cases do it the same way.
+fn mechanism<'s>(data: &'s ChartData, case: usize) -> &'s str {
+    let subjects = &data.matrix.entries;
+    if subjects
+        .iter()
+        .map(|subject| &subject.mechanism)
+        .all_equal()
+    {
+        return "";
+    }
+    &subjects[case].mechanism
+}
+
+/// Why a case has no value, or how it does against the threshold of the series. An objective has
+/// the verdict of the whole case, because its best value is useless if that case fails.
+fn annotation(data: &ChartData, series: &Series, case: usize) -> Option<String> {
+    let cell = &series.cells[case];
+    if data.is_forbidden(case) {
+        return Some("not allowed".to_owned());
+    }
+    if cell.value.is_err() {
+        return Some(data.run.cell_text(cell));
+    }
+
+    let mark = match series.role {
+        MetricRole::Objective if data.is_chosen(case) => VerdictMark::Best,
+        MetricRole::Objective => data.run.candidate(case).assessment.status().into(),
+        _ => cell.status?.into(),
+    };
+    (mark != VerdictMark::Pass).then(|| mark.meaning().to_owned())
+}
+
+fn subtitle(data: &ChartData, series: &Series, hint: Option<&str>, shown_cases: usize) -> String {
+    let limit = data
+        .limit(&series.selector)
+        .map(|limit| capitalized(&limit.label) + ".");
+    data.subtitle(
+        &limit.as_deref().into_iter().chain(hint).collect_vec(),
+        shown_cases,
+    )
+}

@@ -1,0 +1,185 @@
+//! What a page adds to the pictures of a run if its reader can change the system.
+
+use itertools::Itertools;
+
+use edgelag_model::case::{MetricKey, Polarity};
+use edgelag_model::topology::Location;
+
+use super::Visuals;
+use super::chart_data::ChartData;
+use super::single_run::{Tile, Trend, matrix_tiles};
+use crate::charts::Plot;
+use crate::charts::lines::{Domain, LegendEntry, Line, Lines, MAX_SERIES};
+use crate::charts::map::{Map, MapLocation};
+use crate::charts::values::LabeledValue;
+use crate::summary::DecidedRun;
+use crate::summary::matrix::MetricMatrix;
+use crate::text::format::capitalized;
+use crate::text::names::city;
+
+/// Values whose intervals are closer than this factor count as unchanged. Maxima have no interval,
+/// and differ a little by chance.
+const MIN_CHANGE_FACTOR: f64 = 1.05;
+
+const FIXED_TILES: [MetricKey; 10] = [
+    MetricKey::STALE_RATE,
+    MetricKey::MAX_STALENESS,
+    MetricKey::READ_ERROR_RATE,
+    MetricKey::WRITE_ERROR_RATE,
+    MetricKey::READ_P50,
+    MetricKey::READ_P99,
+    MetricKey::WRITE_P99,
+    MetricKey::ORIGIN_REQUESTS,
+    MetricKey::UTILIZATION,
+    MetricKey::MONTHLY_COST,
+];
+
+impl Visuals {
+    /// Illustrates a run with tiles that don't depend on its results. A report omits errors when
+    /// there are none, which would hide that a change fixed them.
+    pub(crate) fn with_fixed_tiles(run: &DecidedRun) -> Visuals {
+        let mut visuals = Visuals::new(run);
+        if run.is_single_case() {
+            let mut metrics = FIXED_TILES.to_vec();
+            if !run.candidate(0).case().flows.is_empty() {
+                metrics.insert(0, MetricKey::FLOW_FAILURES);
+            }
+
+            let (data, matrix) = (ChartData::new(run), MetricMatrix::fixed(run, &metrics));
+            visuals.tiles = matrix_tiles(&data, &matrix);
+            // Don't name the worst phase, because the "was" value may come from another one.
+            for (tile, series) in visuals.tiles.iter_mut().zip(&matrix.series) {
+                tile.label = data.title(&series.cells[0].selector);
+            }
+        }
+        visuals
+    }
+
+    /// Notes the earlier value wherever a tile or a location has clearly changed, and draws the
+    /// earlier distributions on the same axes as the new ones.
+    pub fn mark_changes_since(&mut self, earlier: &Visuals) {
+        for tile in &mut self.tiles {
+            if let Some(old) = matching_tile(tile, &earlier.tiles) {
+                tile.change = describe_change(&old.value, &tile.value);
+                tile.trend = trend(old, tile);
+            }
+        }
+
+        for chart in &mut self.charts {
+            // The subtitle names the metric and the time that a chart covers.
+            let mut old_charts = earlier.charts.iter();
+            let old =
+                old_charts.find(|old| old.title == chart.title && old.subtitle == chart.subtitle);
+            match (&mut chart.plot, old.map(|old| &old.plot)) {
+                (Plot::Map(map), Some(Plot::Map(old))) => mark_locations(map, old),
+                (Plot::Lines(lines), Some(Plot::Lines(old))) => overlay(lines, old),
+                _ => {}
+            }
+        }
+    }
+
+    /// Adds these locations to the map as empty ones, unless it has them or is a diagram.
+    pub fn add_to_map(&mut self, locations: &[Location]) {
+        let Some(Plot::Map(map)) = self.charts.first_mut().map(|chart| &mut chart.plot) else {
+            return;
+        };
+
+        for location in locations {
+            let coordinates = location
+                .coordinates
+                .map(|point| (point.longitude_deg(), point.latitude_deg()));
+            if map
+                .locations
+                .iter()
+                .all(|marker| marker.coordinates.is_some() && marker.coordinates != coordinates)
+            {
+                map.locations.push(MapLocation {
+                    name: city(location),
+                    coordinates,
+                    ..MapLocation::default()
+                });
+            }
+        }
+    }
+}
+
+/// Finds the earlier tile for the same metric. Its label may name another location or phase.
+fn matching_tile<'a>(tile: &Tile, earlier: &'a [Tile]) -> Option<&'a Tile> {
+    let name = capitalized(&tile.metric?.label());
+    let prefix_matches = earlier.iter().filter(|old| old.label.starts_with(&name));
+    let exact_match = earlier.iter().find(|old| old.label == tile.label);
+    exact_match.or_else(|| prefix_matches.exactly_one().ok())
+}
+
+fn trend(old: &Tile, new: &Tile) -> Option<Trend> {
+    let delta = new.value.number? - old.value.number?;
+    let gain = match new.metric?.polarity() {
+        Polarity::Higher => delta,
+        Polarity::Lower => -delta,
+        Polarity::Neither => return None,
+    };
+    (gain != 0.0).then_some(if gain > 0.0 {
+        Trend::Better
+    } else {
+        Trend::Worse
+    })
+}
+
+/// Such as `was 169 ms`; `None` unless the values clearly differ.
+fn describe_change(old: &LabeledValue, new: &LabeledValue) -> Option<String> {
+    let range = |value: &LabeledValue| {
+        let number = value.number.unwrap_or(f64::INFINITY);
+        value.bounds.unwrap_or((
+            number,
+            if value.is_at_least {
+                f64::INFINITY
+            } else {
+                number
+            },
+        ))
+    };
+    let ((old_low, old_high), (new_low, new_high)) = (range(old), range(new));
+
+    let are_apart =
+        old_high * MIN_CHANGE_FACTOR < new_low || new_high * MIN_CHANGE_FACTOR < old_low;
+    // "Never" differs from any estimate, even if its interval reaches zero.
+    let is_guarantee_involved = old_high == 0.0 || new_high == 0.0;
+    (old.text != new.text && (are_apart || is_guarantee_involved))
+        .then(|| format!("was {}", old.text))
+}
+
+fn mark_locations(map: &mut Map, earlier: &Map) {
+    for location in &mut map.locations {
+        let matches = earlier
+            .locations
+            .iter()
+            .filter(|old| old.name == location.name);
+        let old = matches.flat_map(|old| &old.value).next();
+        location.change = old
+            .zip(location.value.as_ref())
+            .and_then(|(old, new)| describe_change(old, new));
+    }
+}
+
+fn overlay(lines: &mut Lines, earlier: &Lines) {
+    let count = lines.series.len();
+    let ([facet], [old]) = (&mut lines.facets[..], &earlier.facets[..]) else {
+        return;
+    };
+    if lines.x == Domain::SecondsOfTrial || count + earlier.series.len() > MAX_SERIES {
+        return;
+    }
+
+    // The new lines stay on top.
+    let old_lines = old.lines.iter().map(|line| Line {
+        series: line.series.saturating_add(count),
+        samples: line.samples.clone(),
+    });
+    facet.lines.splice(..0, old_lines);
+    lines
+        .series
+        .extend(earlier.series.iter().map(|entry| LegendEntry {
+            text: format!("before: {}", entry.text),
+            tone: None,
+        }));
+}

@@ -1,0 +1,192 @@
+//! What a report shows besides its summary: the map, tiles, the impact of faults, and charts.
+//!
+//! The shape of the question decides which of them a run gets. Their values are formatted by the
+//! same functions as those of the summary, so that a metric has one value on the page.
+
+mod bar_table;
+mod chart_data;
+mod comparison;
+mod distributions;
+pub(crate) mod impact;
+mod interactive;
+mod map;
+pub(crate) mod single_run;
+mod timelines;
+mod trade_off;
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_model::case::Case;
+
+use super::matrix::MetricMatrix;
+use super::{DecidedRun, SummaryTable};
+use super::{RunSummary, Verbosity, tables};
+use crate::charts::Chart;
+use chart_data::ChartData;
+use impact::Impact;
+use single_run::{RequestPath, Tile};
+
+/// The name of the chart of a typical stale read or failed flow.
+pub const NARRATIVE: &str = "story";
+
+/// The name of the chart in which `why` compares its fixes.
+pub(crate) const FIXES: &str = "why-fixes";
+
+/// The names that charts of a run can have, which are also those of their files.
+pub(crate) const CHART_NAMES: [&str; 12] = [
+    map::NAME,
+    timelines::FAILURES,
+    timelines::LOAD,
+    comparison::NAMES[0],
+    comparison::NAMES[1],
+    comparison::NAMES[2],
+    bar_table::NAME,
+    trade_off::NAME,
+    distributions::STALENESS,
+    distributions::LATENCY,
+    distributions::CAUSES,
+    NARRATIVE,
+];
+
+/// The pictures of a run, as data. `run.json` stores them for the page.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Visuals {
+    pub(crate) lead: LeadVisual,
+    /// The map comes first.
+    pub charts: Vec<Chart>,
+    pub(crate) impacts: Vec<Impact>,
+    pub(crate) tiles: Vec<Tile>,
+    pub(crate) request_paths: Vec<RequestPath>,
+    /// The main metrics at each location of a single case.
+    pub(crate) by_location: Option<SummaryTable>,
+}
+
+/// The picture that answers the scenario's question, which the report shows first.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum LeadVisual {
+    #[default]
+    Map,
+    /// A typical failure of a flow.
+    Story,
+    /// An incident over time.
+    Timeline,
+    /// Demand against capacity over time.
+    Capacity,
+    /// The curves or grids of a sweep or search.
+    Sweep,
+    /// The table that compares systems or variants.
+    Table,
+}
+
+impl LeadVisual {
+    fn new(data: &ChartData, charts: &[Chart]) -> LeadVisual {
+        let run = data.run;
+        let has = |name: &str| charts.iter().any(|chart| chart.name == name);
+        let has_timeline = has(timelines::FAILURES) || has(timelines::LOAD);
+
+        if timelines::is_capacity_plan(data) && has(timelines::LOAD) {
+            LeadVisual::Capacity
+        } else if has(comparison::NAMES[0]) {
+            LeadVisual::Sweep
+        } else if has_timeline && (run.is_single_case() || run.decision.objective.is_none()) {
+            LeadVisual::Timeline
+        } else if !run.is_single_case() {
+            LeadVisual::Table
+        } else if data.case(0).flows.is_empty() {
+            LeadVisual::Map
+        } else {
+            LeadVisual::Story
+        }
+    }
+}
+
+impl Visuals {
+    pub(crate) fn new(run: &DecidedRun) -> Visuals {
+        let mut visuals = Visuals::default();
+        if run.decision.candidates.is_empty() {
+            return visuals;
+        }
+
+        let data = ChartData::new(run);
+        visuals.charts.push(map::with_results(&data));
+        visuals.impacts = impact::impacts(&data);
+        if run.incidents.has_timed() {
+            visuals.charts.extend(timelines::charts(&data));
+        }
+
+        if !run.is_single_case() {
+            visuals.charts.extend(comparison::charts(&data));
+            let tables = tables::standard(run, &MetricMatrix::new(run, Verbosity::Normal), None);
+            visuals.charts.extend(
+                tables
+                    .first()
+                    .and_then(|table| bar_table::chart(bar_table::NAME, table)),
+            );
+        }
+        // Two metrics would flatter a case that copes with a fault by failing in a third.
+        if visuals.impacts.is_empty() {
+            visuals.charts.extend(trade_off::chart(&data));
+        }
+        visuals.charts.extend(distributions::staleness(&data));
+        visuals.charts.extend(distributions::latency(&data));
+
+        if run.is_single_case() {
+            visuals.charts.extend(distributions::causes(&data));
+            visuals.tiles = single_run::tiles(&data);
+            visuals.request_paths = single_run::request_paths(&data);
+            visuals.by_location = single_run::by_location(&data);
+        }
+
+        visuals.lead = LeadVisual::new(&data, &visuals.charts);
+        visuals
+    }
+
+    /// Returns the charts that open the report, which is none if a table does.
+    pub(crate) fn lead_charts(&self) -> Vec<&Chart> {
+        let by_name = |names: &[&str], count| -> Vec<&Chart> {
+            self.charts
+                .iter()
+                .filter(|chart| names.contains(&chart.name.as_str()))
+                .take(count)
+                .collect()
+        };
+        match self.lead {
+            LeadVisual::Story if !by_name(&[NARRATIVE], 1).is_empty() => by_name(&[NARRATIVE], 1),
+            LeadVisual::Map | LeadVisual::Story => by_name(&[map::NAME], 1),
+            LeadVisual::Timeline | LeadVisual::Capacity => {
+                by_name(&[timelines::FAILURES, timelines::LOAD], 1)
+            }
+            LeadVisual::Sweep => by_name(&comparison::NAMES, comparison::NAMES.len()),
+            LeadVisual::Table => Vec::new(),
+        }
+    }
+
+    /// Returns true if a chart is only background for the scenario's question.
+    pub(crate) fn is_collapsed(&self, chart: &Chart) -> bool {
+        match chart.name.as_str() {
+            map::NAME => self.tiles.is_empty(),
+            distributions::LATENCY => !matches!(self.lead, LeadVisual::Map | LeadVisual::Table),
+            _ => false,
+        }
+    }
+
+    /// Only the map, for a case without results.
+    pub(crate) fn from_case(case: &Case) -> Visuals {
+        Visuals {
+            charts: vec![map::without_results(case)],
+            ..Visuals::default()
+        }
+    }
+}
+
+/// Charts the table in which `why` compares its fixes.
+pub(crate) fn fixes(run: &DecidedRun) -> Option<Chart> {
+    bar_table::chart(
+        FIXES,
+        RunSummary::new(run, Verbosity::WithTradeOffs)
+            .tables
+            .first()?,
+    )
+}

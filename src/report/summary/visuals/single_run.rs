@@ -1,0 +1,264 @@
+//! What only the report of a single case has: tiles, the request path, and values by location.
+
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::words::pluralize;
+use edgelag_base::{Duration, NamespaceIx};
+use edgelag_model::cache::Tier;
+use edgelag_model::case::{MetricKey, MetricSelector, OpLabel, TimeFilter};
+
+use super::chart_data::ChartData;
+use crate::charts::values::LabeledValue;
+use crate::summary::matrix::{MetricMatrix, MetricRole};
+use crate::summary::names::declared_clients;
+use crate::summary::setup::{cache_rules, describe_policy, format_rate};
+use crate::summary::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark};
+use crate::text::format::capitalized;
+use crate::text::numbers::{limit, percent};
+
+/// As many as fit in one row.
+const MAX_TILES: usize = 6;
+const MAX_REQUEST_PATHS: usize = 4;
+
+const LOCATION_METRICS: [MetricKey; 6] = [
+    MetricKey::STALE_RATE,
+    MetricKey::READ_P50,
+    MetricKey::READ_P99,
+    MetricKey::WRITE_P99,
+    MetricKey::READ_ERROR_RATE,
+    MetricKey::WRITE_ERROR_RATE,
+];
+
+/// One of the main metrics.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Tile {
+    pub(crate) label: String,
+    pub(crate) value: LabeledValue,
+    pub(crate) mark: Option<VerdictMark>,
+    /// How it compares with an earlier run.
+    #[serde(skip)]
+    pub(crate) change: Option<String>,
+    #[serde(skip)]
+    pub(crate) trend: Option<Trend>,
+    #[serde(skip)]
+    pub(super) metric: Option<MetricKey>,
+    /// Its threshold, such as `< 5 s`.
+    pub(crate) threshold: Option<String>,
+}
+
+/// The direction of a tile's change.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Trend {
+    Better,
+    Worse,
+}
+
+/// What the reads of a namespace pass through, from the clients to the replicas.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct RequestPath {
+    pub(crate) clients: PathNode,
+    pub(crate) hops: Vec<Hop>,
+}
+
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct PathNode {
+    pub(crate) name: String,
+    pub(crate) details: String,
+}
+
+/// The requests that reach a stop, in normal operation.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Hop {
+    pub(crate) per_second: f64,
+    /// Such as `39 reads/s`.
+    pub(crate) text: String,
+    pub(crate) to: PathNode,
+}
+
+pub(super) fn matrix_tiles(data: &ChartData, matrix: &MetricMatrix) -> Vec<Tile> {
+    let run = data.run;
+    let mut tiles = Vec::new();
+    for series in &matrix.series {
+        let cell = &series.cells[0];
+        let value = cell.value.as_ref().ok();
+
+        tiles.push(Tile {
+            label: capitalized(&run.title(&cell.selector, value)),
+            value: LabeledValue {
+                text: run.cell_text(cell),
+                ..data.cell(series, 0).unwrap_or_default()
+            },
+            mark: cell.status.map(VerdictMark::from),
+            change: None,
+            trend: None,
+            metric: Some(series.metric()),
+            threshold: match series.role {
+                MetricRole::Threshold(threshold) => Some(limit(threshold)),
+                _ => None,
+            },
+        });
+    }
+    tiles
+}
+
+pub(super) fn tiles(data: &ChartData) -> Vec<Tile> {
+    let mut tiles = matrix_tiles(data, &MetricMatrix::headline(data.run));
+
+    // A threshold that does not pass must not be the one that is left out.
+    tiles.sort_by_key(|tile| {
+        !matches!(
+            tile.mark,
+            Some(VerdictMark::Fail | VerdictMark::Inconclusive)
+        )
+    });
+    tiles.truncate(MAX_TILES);
+    tiles
+}
+
+pub(super) fn request_paths(data: &ChartData) -> Vec<RequestPath> {
+    let namespaces = data.case(0).namespace_indices();
+    let paths = namespaces.filter_map(|index| request_path(data, index));
+    paths.take(MAX_REQUEST_PATHS).collect()
+}
+
+/// `None` if nothing reads the namespace.
+fn request_path(data: &ChartData, index: NamespaceIx) -> Option<RequestPath> {
+    let results = data.results(0);
+    let case = results.case;
+    let namespace = &case.namespaces[index];
+    let estimate = |metric| {
+        let selector = MetricSelector::new(metric)
+            .in_namespace(&namespace.name)
+            .in_period(TimeFilter::Normal);
+        results
+            .metrics()
+            .get(selector)
+            .ok()
+            .map(|value| value.estimate)
+    };
+    let has_refreshes = namespace.tiers().any(|tier| {
+        tier.refresh_ahead.max(tier.stale_while_revalidate) > Duration::ZERO
+            || tier.refresh_every.is_some()
+    });
+    let hop = |per_second: f64, misses: Option<f64>, to: PathNode| Hop {
+        per_second,
+        text: describe_traffic(per_second, misses, has_refreshes),
+        to,
+    };
+
+    // Counts become rates through the time that all trials measured together.
+    let throughput = estimate(MetricKey::THROUGHPUT).filter(|rate| rate.value > 0.0)?;
+    let seconds = throughput.n as f64 / throughput.value;
+
+    let mut hops = Vec::new();
+    let mut misses = None;
+    for tier in Tier::ALL {
+        let metric = MetricKey::HIT_RATIO.with_op(OpLabel::Tier(tier));
+        let Some((rules, hit_ratio)) = namespace.tier(tier).zip(estimate(metric)) else {
+            continue;
+        };
+
+        let cache = PathNode {
+            name: format!("{} caches", capitalized(tier.name())),
+            details: format!(
+                "{} · hit ratio {}",
+                cache_rules(rules),
+                percent(hit_ratio.value)
+            ),
+        };
+        let reads = hit_ratio.n as f64 / seconds;
+        hops.push(hop(reads, misses, cache));
+        misses = Some(reads * (1.0 - hit_ratio.value));
+    }
+
+    let copies = namespace.policy.copies_per_key(&namespace.placement);
+    let replicas = PathNode {
+        name: pluralize(copies, "replica"),
+        details: describe_policy(case, namespace),
+    };
+    hops.push(hop(
+        estimate(MetricKey::ORIGIN_REQUESTS)?.value,
+        misses,
+        replicas,
+    ));
+
+    let locations = declared_clients(case)
+        .filter(|group| group.namespace == index)
+        .flat_map(|group| &group.at);
+    let clients = PathNode {
+        name: match data.name(0, &namespace.name).as_str() {
+            "" => "Clients".to_owned(),
+            name => format!("Clients of {name}"),
+        },
+        details: pluralize(locations.unique().count(), "location"),
+    };
+    Some(RequestPath { clients, hops })
+}
+
+/// Describes a hop's rate, and accounts for any difference from the `misses` of the cache before it.
+fn describe_traffic(per_second: f64, misses: Option<f64>, has_refreshes: bool) -> String {
+    /// Rounding hides smaller differences.
+    const TOLERANCE: f64 = 0.03;
+
+    let Some(misses) = misses else {
+        return format_rate(per_second, "read");
+    };
+    let extra = per_second - misses;
+    if extra.abs() <= TOLERANCE * per_second {
+        return format_rate(per_second, "read");
+    }
+
+    // Refreshes and coalescing can offset each other, so only the larger effect is named.
+    let reason = match (extra > 0.0, has_refreshes) {
+        (true, true) => "plus refreshes",
+        (true, false) => "plus reads that bypass the cache",
+        (false, _) => "some coalesced",
+    };
+    format!(
+        "{} ({}, {reason})",
+        format_rate(per_second, "request"),
+        format_rate(misses, "missed read")
+    )
+}
+
+/// A row for each location with clients; `None` unless there are several.
+pub(super) fn by_location(data: &ChartData) -> Option<SummaryTable> {
+    let metrics = LOCATION_METRICS
+        .into_iter()
+        .map(|metric| (metric, data.by_location(0, &metric.into())));
+    let metrics = metrics
+        .filter(|(_, values)| values.iter().any(|value| value.value() > 0.0))
+        .collect_vec();
+
+    let mut rows = Vec::new();
+    let all_values = metrics.iter().flat_map(|(_, values)| values);
+    for location in all_values
+        .filter_map(|value| value.location.as_ref())
+        .unique()
+    {
+        let cells = metrics.iter().map(|(metric, values)| {
+            let value = values
+                .iter()
+                .find(|value| value.location.as_ref() == Some(location))?;
+            Some(TableCell {
+                text: data.run.value_text(*metric, value),
+                mark: None,
+                gauge: None,
+                interval: data.run.interval_text(*metric, value),
+            })
+        });
+        rows.push(TableRow {
+            mark: None,
+            name: data.run.names.location(location),
+            cells: cells.map(Option::unwrap_or_default).collect(),
+        });
+    }
+    rows.sort_by(|a, b| a.name.cmp(&b.name));
+
+    let titles = metrics
+        .iter()
+        .map(|&(metric, _)| data.title_by_location(&metric.into()));
+    let columns = titles.map(|title| TableColumn::titled(capitalized(&title)));
+    (rows.len() > 1).then(|| SummaryTable::new(columns.collect(), rows))
+}

@@ -1,0 +1,43 @@
+//! The delays between clients and the location that serves them.
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{Duration, RngStream};
+use edgelag_model::case::ClientGroup;
+
+use crate::trial::streams::StreamLabel;
+
+/// The access delay of a population; `None` if its clients reach their location immediately.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct AccessDelay<'a>(Option<&'a Dist<Duration>>);
+
+impl<'a> AccessDelay<'a> {
+    #[inline]
+    pub(super) fn new(clients: &'a ClientGroup) -> AccessDelay<'a> {
+        AccessDelay(clients.access_delay.as_ref())
+    }
+
+    #[inline]
+    pub(super) fn is_immediate(self) -> bool {
+        self.0.is_none()
+    }
+
+    /// The time that the read with this stream takes from the client to the location.
+    #[inline]
+    pub(super) fn up(self, rng_stream: RngStream) -> Duration {
+        self.draw(StreamLabel::AccessUp, rng_stream)
+    }
+
+    /// The time that its response takes from the location to the client.
+    #[inline]
+    pub(super) fn down(self, rng_stream: RngStream) -> Duration {
+        self.draw(StreamLabel::AccessDown, rng_stream)
+    }
+
+    #[inline]
+    fn draw(self, label: StreamLabel, rng_stream: RngStream) -> Duration {
+        match self.0 {
+            Some(delay) => delay.sample_once(label.stream(rng_stream)),
+            None => Duration::ZERO,
+        }
+    }
+}

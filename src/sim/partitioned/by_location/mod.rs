@@ -1,0 +1,305 @@
+//! If nothing couples reads and writes: first simulates all writes, and logs their effects. Then it
+//! simulates the reads of one group of locations after another, each over the whole duration. The
+//! state of a group fits into the processor's caches, and groups are independent.
+
+mod by_key;
+mod drawn_reads;
+mod fast_path;
+mod parallel_fold;
+
+use edgelag_base::{ClientGroupIx, LocationIx, NamespaceIx, Time};
+
+use crate::cache::tiers::KeyOrder;
+use crate::client::arrivals::{ArrivalQueue, ArrivalStream, arrival_streams};
+use crate::client::replay::Replay;
+use crate::client::replayed_reads::ReplayedReads;
+use crate::client::selection::OpFilter;
+use crate::counters::TrialResult;
+use crate::group::ReplicaGroup;
+use crate::meter::Meter;
+use crate::observer::{ObservedWrites, Observers, ServedSince};
+use crate::partitioned::PartitionOutput;
+use crate::partitioned::by_location::drawn_reads::DrawnReads;
+use crate::partitioned::by_location::parallel_fold::parallel_fold;
+use crate::trial::{OnProgress, OpScope, Trial};
+use crate::trial_error::TrialError;
+use crate::world::World;
+use crate::write_log::{NamespaceLog, ScheduledEvent};
+
+/// Runs a trial on `threads` threads of the pool, or on the current thread if `threads` is 1.
+/// Groups with more than `max_reads_by_key` reads are simulated in order of time, others key by key
+/// if keys do not influence one another.
+pub(crate) fn run(
+    trial: &Trial,
+    max_reads_by_key: f64,
+    threads: usize,
+    on_progress: &OnProgress,
+) -> Result<TrialResult, TrialError> {
+    // The writes count as much as the reads of one group.
+    let groups = trial.case.location_groups();
+    let step_fraction = 1.0 / (groups.len() + 1) as f64;
+    let on_progress = |done: f64| on_progress(done * step_fraction);
+
+    let (writes, log) = run_writes(trial, &on_progress)?;
+
+    let replayed_reads: Vec<_> = (0..trial.case.client_groups.len())
+        .map(ClientGroupIx::from_position)
+        .map(|client_group| ReplayedReads::new(trial, client_group, groups.len() == 1))
+        .collect();
+    let workers = parallel_fold(
+        &groups,
+        threads,
+        || ReadWorker::new(trial, &log, &replayed_reads, max_reads_by_key),
+        |mut worker, group| {
+            worker.run_group(group, &log, &on_progress)?;
+            Ok(worker)
+        },
+    )?;
+
+    let mut budget_used = writes.budget_used;
+    for worker in &workers {
+        budget_used.merge(&worker.world.context.budget);
+    }
+    budget_used.check(trial, trial.case.duration)?;
+
+    let mut result = writes.result;
+    let mut served = vec![Vec::new(); log.namespaces.len()];
+    for worker in workers {
+        result.merge_partition(&worker.world.finish());
+        append_each(&mut served, worker.served);
+    }
+    for (position, served) in served.iter().enumerate() {
+        let namespace = NamespaceIx::from_position(position);
+        count_tracked_writes(trial, namespace, &log, served, &mut result);
+    }
+    Ok(result)
+}
+
+/// What the writes of a trial leave behind for its reads.
+struct TrialLog {
+    namespaces: Vec<NamespaceLog>,
+    /// Probed and followed writes.
+    observed_writes: ObservedWrites,
+}
+
+/// Simulates all writes of a trial. Returns their measurements and their log.
+fn run_writes(
+    trial: &Trial,
+    on_progress: &OnProgress,
+) -> Result<(PartitionOutput, TrialLog), TrialError> {
+    let mut world = World::new(trial, OpScope::Writes);
+    world.run(on_progress)?;
+
+    let logs = world
+        .groups
+        .into_iter()
+        .zip(world.caches.tiers)
+        .map(|(group, tiers)| group.into_log(tiers.log))
+        .collect();
+
+    // A case with flows, sites or faults needs the order of time, and does not come here.
+    let result = TrialResult {
+        exposure: trial.exposure(),
+        fingerprint: world.context.fingerprint,
+        events: world.context.events,
+        namespaces: world.meters.into_iter().map(Meter::into_counters).collect(),
+        flows: Vec::new(),
+        stations: Vec::new(),
+        egress: Vec::new(),
+        faults: Vec::new(),
+        stopped_by: None,
+        unknown_queue: None,
+    };
+    let log = TrialLog {
+        namespaces: logs,
+        observed_writes: match world.observers {
+            Some(observers) => observers.into_observed_writes(),
+            None => ObservedWrites::default(),
+        },
+    };
+    let writes = PartitionOutput {
+        result,
+        budget_used: world.context.budget,
+    };
+    Ok((writes, log))
+}
+
+/// Counts how long each followed write took to reach the reading locations.
+fn count_tracked_writes(
+    trial: &Trial,
+    namespace: NamespaceIx,
+    log: &TrialLog,
+    served: &[ServedSince],
+    result: &mut TrialResult,
+) {
+    let spec = &trial.case.namespaces[namespace];
+    let writes = log.observed_writes.tracked(namespace);
+    let reader_count = spec.visibility.readers.len();
+
+    // A table with a row for each write, and a column for each reading location.
+    let mut served_since = vec![Time::NEVER; writes.len() * reader_count];
+    for entry in served {
+        served_since[entry.write as usize * reader_count + usize::from(entry.reader)] = entry.since;
+    }
+
+    let counters = &mut result.namespaces[namespace];
+    let rows = served_since.chunks_exact(reader_count.max(1));
+    for (write, row) in writes.iter().zip(rows) {
+        trial.record_tracked_write(spec, write, row.to_vec(), counters);
+    }
+}
+
+/// Appends each list of `more` to the list of the same namespace in `all`.
+fn append_each(
+    target: &mut [Vec<ServedSince>],
+    source: impl IntoIterator<Item = Vec<ServedSince>>,
+) {
+    for (target, source) in target.iter_mut().zip(source) {
+        target.extend(source);
+    }
+}
+
+/// Simulates the reads of one group of locations after another. Each thread has its own.
+struct ReadWorker<'a> {
+    /// Has no writes of its own, but reads their log.
+    world: World<'a>,
+    /// A buffer for the reads of a group.
+    drawn_reads: DrawnReads,
+    max_reads_by_key: f64,
+    /// The count of events at which a run key by key next checks for cancellation.
+    next_check: u64,
+    /// The reads of each population that replays a trace.
+    replayed_reads: &'a [Option<ReplayedReads>],
+    /// For each namespace, since when the locations serve its followed writes.
+    served: Vec<Vec<ServedSince>>,
+}
+
+impl<'a> ReadWorker<'a> {
+    fn new(
+        trial: &'a Trial<'a>,
+        log: &TrialLog,
+        replayed_reads: &'a [Option<ReplayedReads>],
+        max_reads_by_key: f64,
+    ) -> ReadWorker<'a> {
+        let groups = trial
+            .case
+            .namespace_indices()
+            .map(|index| ReplicaGroup::from_log(trial, index, &log.namespaces[index]))
+            .collect();
+        let mut world = World::idle(trial, OpScope::Reads, groups);
+        world.observers = Observers::for_reads(trial, &log.observed_writes);
+
+        ReadWorker {
+            world,
+            drawn_reads: DrawnReads::default(),
+            max_reads_by_key,
+            next_check: 0,
+            replayed_reads,
+            served: vec![Vec::new(); log.namespaces.len()],
+        }
+    }
+
+    /// Simulates the reads of a group, and collects the results for followed writes.
+    fn run_group(
+        &mut self,
+        group: &[LocationIx],
+        log: &'a TrialLog,
+        on_progress: &OnProgress,
+    ) -> Result<(), TrialError> {
+        let trial = self.world.context.trial;
+
+        let arrival_streams = self.arrival_streams(group);
+
+        if !trial.case.needs_trace_order(group)
+            && by_key::is_eligible(trial, &arrival_streams, self.max_reads_by_key)
+        {
+            let events = self.enter_group(group, log, KeyOrder::OneAtATime);
+            self.run_by_key(arrival_streams, events, on_progress)?;
+        } else {
+            let events = self.enter_group(group, log, KeyOrder::Interleaved);
+            self.run_in_time_order(arrival_streams, &events, on_progress)?;
+        }
+
+        if let Some(observers) = &mut self.world.observers {
+            append_each(&mut self.served, observers.take_served_since());
+        }
+        Ok(())
+    }
+
+    /// Returns to the beginning of the trial for a new group of locations. Returns the events that
+    /// the logged writes cause there.
+    fn enter_group(
+        &mut self,
+        group: &[LocationIx],
+        log: &'a TrialLog,
+        order: KeyOrder,
+    ) -> Vec<ScheduledEvent> {
+        let trial = self.world.context.trial;
+        self.world.context.pending.restart();
+        self.world.caches.restart(trial, group, order);
+
+        let mut events = Vec::new();
+        for (position, writes) in log.namespaces.iter().enumerate() {
+            let namespace = NamespaceIx::from_position(position);
+            self.world.meters[namespace].rewind();
+
+            let caches = self.world.caches(namespace);
+            caches
+                .tiers
+                .schedule_logged_writes(&writes.caches.write_throughs, &mut events);
+            caches.schedule_logged_purges(&writes.caches.purges, group, &mut events);
+        }
+
+        self.world.observe(|observers, world| {
+            events.append(&mut observers.start_location_group(world, group, &log.observed_writes));
+        });
+        events
+    }
+
+    /// The reads that clients begin in a group of locations.
+    fn arrival_streams(&self, group: &[LocationIx]) -> Vec<ArrivalStream> {
+        let trial = self.world.context.trial;
+
+        arrival_streams(
+            trial,
+            |location| group.contains(&location),
+            OpFilter::Scope(OpScope::Reads),
+            |client_group| {
+                let reads = self.replayed_reads[client_group].as_ref()?;
+                Some(Replay::from_rows(
+                    trial,
+                    client_group,
+                    reads.rows_for(group)?,
+                ))
+            },
+        )
+    }
+
+    fn run_in_time_order(
+        &mut self,
+        arrival_streams: Vec<ArrivalStream>,
+        events: &[ScheduledEvent],
+        on_progress: &OnProgress,
+    ) -> Result<(), TrialError> {
+        self.schedule(events);
+
+        let world = &mut self.world;
+        let filter = OpFilter::Scope(OpScope::Reads);
+        world.clients.arrivals = ArrivalQueue::new(world.context.trial, arrival_streams, filter);
+
+        world.run(on_progress)?;
+        world
+            .caches
+            .count_contents(world.context.trial, &mut world.meters);
+        Ok(())
+    }
+
+    #[inline]
+    fn schedule(&mut self, events: &[ScheduledEvent]) {
+        for scheduled in events {
+            self.world
+                .context
+                .schedule_at(scheduled.at, scheduled.priority, scheduled.to_event());
+        }
+    }
+}

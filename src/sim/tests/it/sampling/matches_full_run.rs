@@ -1,0 +1,316 @@
+//! Samples beside full runs: every metric of the summary agrees, in 30 scenarios that are sampled
+//! with a tenth of their work. The scenarios are in `beside_full.toml`.
+
+use std::fmt;
+use std::ops::RangeInclusive;
+
+use edgelag_base::{KeyId, Time};
+use edgelag_experiment::{self as experiment, CaseMetrics, MetricValue, MissingReason, Summary};
+use edgelag_model::case::{
+    Case, LocationFilter, MetricKey, MetricName, MetricSelector, SamplingPlan, Stage, Stat,
+    TimeFilter,
+};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::Execution;
+use edgelag_test_support::lab::{RESOLUTION, load_with};
+use edgelag_test_support::repository;
+
+const FULL_TRIALS: u32 = 6;
+/// Sampled trials are cheap, and a bias shows only against a narrow interval.
+const SAMPLED_TRIALS: u32 = 20;
+/// The size of a sample, as a share of all operations, unless the scenario sets it.
+const SAMPLE_FRACTION: f64 = 0.1;
+/// A plan adds up to half of its size to the coarsest sample, for the rarely used keys.
+const MAX_SIZE_RATIO: f64 = 1.5;
+/// A difference of this many joint margins is no chance: it has over five standard errors.
+const MAX_DISTANCE: f64 = 2.5;
+/// About this many metrics miss together, such as the hits of a run, of a phase and of a location.
+const CORRELATED_METRICS: f64 = 3.0;
+/// A maximum that is not shown as "at least" may be too low by this share.
+const MAXIMUM_TOLERANCE: f64 = 0.2;
+
+/// One metric of one scenario.
+struct MetricPair {
+    name: String,
+    full: MetricValue,
+    sampled: MetricValue,
+}
+
+impl MetricPair {
+    /// The difference, in units of the margin of its joint 95% interval. Intervals need not be
+    /// symmetric, so each contributes the side that faces the other (G. Y. Zou, A. Donner,
+    /// Construction of confidence limits about effect measures, Statistics in Medicine 27, 2008).
+    fn distance(&self) -> f64 {
+        let mut values = [&self.full, &self.sampled];
+        values.sort_by(|a, b| a.value().total_cmp(&b.value()));
+        let [lower, higher] = values;
+
+        let difference = higher.value() - lower.value();
+        if difference <= RESOLUTION * higher.value() {
+            return 0.0;
+        }
+        let above = plausible_range(lower).end() - lower.value();
+        let below = higher.value() - plausible_range(higher).start();
+        difference / above.hypot(below)
+    }
+}
+
+impl fmt::Display for MetricPair {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        write!(f, "{}: distance {:.2}", self.name, self.distance())?;
+        for (run, value) in [("full", &self.full), ("sampled", &self.sampled)] {
+            let (low, high) = plausible_range(value).into_inner();
+            write!(f, ", {run} {:.5} ({low:.5} to {high:.5})", value.value())?;
+        }
+        Ok(())
+    }
+}
+
+/// What the summary claims about the true value: an interval, or for a maximum what it leaves open.
+fn plausible_range(value: &MetricValue) -> RangeInclusive<f64> {
+    match value.estimate.interval {
+        Some((low, high)) => low..=high,
+        None => value.value()..=value.value() * (1.0 + MAXIMUM_TOLERANCE),
+    }
+}
+
+/// Each metric for the whole run, for each phase, and for the last location of the first clients.
+fn selectors(case: &Case) -> Vec<(String, MetricSelector)> {
+    let last = case.client_groups[0]
+        .at
+        .last()
+        .expect("clients are somewhere");
+    let city = &case.locations[*last].name;
+    let others = [
+        MetricKey::staleness(Stat::P50),
+        MetricKey::staleness(Stat::P99),
+        MetricKey::WRITE_P50,
+        MetricKey::FLOW_P50,
+        MetricKey::FLOW_P99,
+        MetricKey::FLOW_RETRIES,
+        MetricKey::DOWNTIME,
+        MetricKey::rate(OpKind::Read, MetricName::WaitingReads),
+        MetricKey::rate(OpKind::Read, MetricName::PrimaryReads),
+        MetricKey::THROUGHPUT,
+        MetricKey::rate(OpKind::Read, MetricName::Polls),
+        MetricKey::rate(OpKind::Read, MetricName::MonotonicReadsViolations),
+    ];
+    let main = MetricKey::DEFAULTS
+        .into_iter()
+        .filter(|metric| metric.alert_level().is_none())
+        .chain(others);
+
+    let mut all = Vec::new();
+    for metric in MetricKey::all()
+        .filter(|metric| metric.alert_level().is_some())
+        .chain(main)
+    {
+        let normal = MetricSelector::new(metric).in_period(TimeFilter::Normal);
+        let at_location = normal
+            .clone()
+            .at_locations(LocationFilter::One(city.clone()));
+        all.push((metric.to_string(), normal));
+        all.push((format!("{metric} in {city}"), at_location));
+
+        for period in [
+            TimeFilter::stage(Stage::Before),
+            TimeFilter::stage(Stage::During),
+            TimeFilter::stage(Stage::After),
+        ] {
+            let name = format!("{metric} {period:?}");
+            all.push((name, MetricSelector::new(metric).in_period(period)));
+        }
+    }
+
+    all
+}
+
+/// What a sample does not reduce, of `"keys"`, `"time"` and `"reads"`.
+fn unsampled_dimensions(plan: &SamplingPlan, case: &Case) -> Vec<&'static str> {
+    let samples_keys = plan
+        .items
+        .iter()
+        .all(|items| 2 * items.drawn_count() <= u64::from(items.count));
+    let samples_time = plan.periods.iter().any(|period| period.weight > 1);
+    let thins_reads = case.client_groups.iter().any(|clients| {
+        let popularity = case.namespaces[clients.namespace].catalog.popularity();
+        let hottest = clients.reads_per_second() * popularity.fraction(KeyId(0), Time::ZERO);
+        let thinned = plan.namespaces[clients.namespace.index()].thinned_read_rate;
+        case.may_thin_reads(clients) && hottest >= 2.0 * thinned
+    });
+
+    let mut dimensions = Vec::new();
+    if !samples_keys {
+        dimensions.push("keys");
+    }
+    if !samples_time {
+        dimensions.push("time");
+    }
+    if !thins_reads {
+        dimensions.push("reads");
+    }
+    dimensions
+}
+
+fn load_case(text: &str, trials: u32, sample: &str) -> Case {
+    let settings = [format!("trials={trials}"), format!("sample={sample}")];
+    load_with(text, &settings).cases.remove(0)
+}
+
+fn run_and_summarize(case: &Case) -> Summary {
+    let cases = std::slice::from_ref(case);
+    match experiment::run(cases, 2, Execution::Partitioned, &|_| true) {
+        Ok(trials) => experiment::summarize(&trials),
+        Err(error) => panic!("{error}"),
+    }
+}
+
+/// The comparisons of a group of scenarios.
+#[derive(Default)]
+struct Findings {
+    pairs: Vec<MetricPair>,
+    /// What no chance explains.
+    failures: Vec<String>,
+}
+
+impl Findings {
+    fn compare(&mut self, name: &str, mut scenario: toml::Table) {
+        let expected_dimensions: Vec<String> = match scenario.remove("keeps") {
+            Some(list) => list.try_into().expect("it is a list of words"),
+            None => Vec::new(),
+        };
+        let explicit_size = scenario
+            .remove("sample")
+            .and_then(|value| value.as_integer());
+        let text = scenario.to_string();
+        let full = load_case(&text, FULL_TRIALS, "\"off\"");
+        let size = match explicit_size {
+            Some(size) => size as f64,
+            None => (SAMPLE_FRACTION * full.operations()).round(),
+        };
+        let sampled = load_case(&text, SAMPLED_TRIALS, &size.to_string());
+
+        let Some(sample) = &sampled.sample else {
+            self.failures.push(format!("{name} is not sampled"));
+            return;
+        };
+        let dimensions = unsampled_dimensions(sample, &sampled);
+        println!(
+            "{name}: {:.0} of {:.0} operations",
+            sample.operations,
+            full.operations()
+        );
+        if dimensions != expected_dimensions || sample.operations > MAX_SIZE_RATIO * size {
+            self.failures.push(format!(
+                "{name} keeps {dimensions:?}, with {:.0} operations",
+                sample.operations
+            ));
+        }
+
+        let full_summary = run_and_summarize(&full);
+        let sampled_summary = run_and_summarize(&sampled);
+        let full_metrics = CaseMetrics::new(&full, &full_summary.cases()[0]);
+        let sampled_metrics = CaseMetrics::new(&sampled, &sampled_summary.cases()[0]);
+        for (metric, selector) in selectors(&full) {
+            let name = format!("{name}, {metric}");
+            self.add(
+                name,
+                full_metrics.get(&selector),
+                sampled_metrics.get(&selector),
+            );
+        }
+    }
+
+    fn add(
+        &mut self,
+        name: String,
+        full: Result<MetricValue, MissingReason>,
+        sampled: Result<MetricValue, MissingReason>,
+    ) {
+        match (full, sampled) {
+            // Equal constants, such as no failures, would only make the misses look fewer.
+            (Ok(full), Ok(sampled)) if full.value() == sampled.value() => {}
+            (Ok(full), Ok(sampled)) => self.pairs.push(MetricPair {
+                name,
+                full,
+                sampled,
+            }),
+            (Err(_), Err(_)) => {}
+            (full, sampled) => {
+                let full = full.map(|metric| metric.value());
+                let sampled = sampled.map(|metric| metric.value());
+                self.failures
+                    .push(format!("{name}: full {full:?}, sampled {sampled:?}"));
+            }
+        }
+    }
+}
+
+/// Of n joint 95% intervals, 0.05 n miss by chance, with the binomial variance 0.0475 n times the
+/// number that miss together. Three standard deviations more are allowed, and no gross miss.
+fn assert_group_agrees(group: &str) {
+    let path = repository::root().join("src/sim/tests/it/sampling/beside_full.toml");
+    let text = std::fs::read_to_string(path).expect("it is there");
+    let groups: toml::Table = text.parse().expect("it is TOML");
+
+    let mut findings = Findings::default();
+    for (name, scenario) in groups[group].as_table().expect("a group is a table") {
+        let scenario = scenario.as_table().expect("a scenario is a table");
+        findings.compare(name, scenario.clone());
+    }
+
+    let Findings {
+        pairs,
+        mut failures,
+    } = findings;
+    let mut misses = 0;
+    for pair in &pairs {
+        println!("{pair}");
+        misses += u32::from(pair.distance() > 1.0);
+        if pair.distance() > MAX_DISTANCE {
+            failures.push(pair.to_string());
+        }
+    }
+
+    let count = pairs.len() as f64;
+    let allowed = 0.05 * count + 3.0 * (CORRELATED_METRICS * 0.0475 * count).sqrt();
+    println!("{group}: {misses} of {count} figures miss");
+    assert!(failures.is_empty(), "{failures:#?}");
+    assert!(f64::from(misses) <= allowed, "{misses} of {count} miss");
+}
+
+#[test]
+#[ignore = "slow: five scenarios in full"]
+fn caches_agree() {
+    assert_group_agrees("caches");
+}
+
+#[test]
+#[ignore = "slow: five scenarios in full"]
+fn purges_and_polls_agree() {
+    assert_group_agrees("purges");
+}
+
+#[test]
+#[ignore = "slow: five scenarios in full"]
+fn quorums_and_owners_agree() {
+    assert_group_agrees("quorums");
+}
+
+#[test]
+#[ignore = "slow: five scenarios in full"]
+fn logs_sessions_and_flows_agree() {
+    assert_group_agrees("logs");
+}
+
+#[test]
+#[ignore = "slow: five scenarios in full"]
+fn uneven_traffic_agrees() {
+    assert_group_agrees("traffic");
+}
+
+#[test]
+#[ignore = "slow: five scenarios in full"]
+fn faults_and_overload_agree() {
+    assert_group_agrees("trouble");
+}

@@ -1,0 +1,518 @@
+//! Which charts a run gets, and that their numbers are right.
+
+use indoc::indoc;
+use serde_json::Value;
+
+use edgelag_test_support::pictures;
+
+use crate::edgelag::TestDir;
+use crate::summaries::stored_summary;
+
+/// One store whose reads take an exponential time of 10 ms on average, and whose writes take 30 ms.
+const EXPONENTIAL: &str = r#"
+trials = 4
+duration = "200s"
+[namespace.kv]
+keys.count = 5
+replicas = ["FRA"]
+replication.single = {}
+[site.store]
+at = "FRA"
+concurrency = 1000
+service.read.exponential.mean = "10ms"
+service.write = "30ms"
+[client.users]
+at = "FRA"
+namespace = "kv"
+reads = "100/s"
+writes = "1/s"
+"#;
+
+fn run(scenario: &str, options: &str) -> TestDir {
+    run_with_exit_code(scenario, options, 0)
+}
+
+fn run_with_exit_code(scenario: &str, options: &str, code: i32) -> TestDir {
+    let dir = TestDir::empty().file("s.toml", scenario);
+    let command = format!("run s.toml -o out -q {options}");
+    dir.edgelag(&command).run().exits(code);
+    dir
+}
+
+fn load_visuals(dir: &TestDir) -> Value {
+    let mut manifest = dir.json("out/run.json");
+    manifest["illustrations"].take()
+}
+
+fn items(list: &Value) -> &[Value] {
+    list.as_array().expect("it is a list")
+}
+
+/// One field of each item.
+fn pluck<'a>(list: &'a Value, field: &str) -> Vec<&'a str> {
+    items(list)
+        .iter()
+        .map(|item| item[field].as_str().unwrap())
+        .collect()
+}
+
+fn chart_names(visuals: &Value) -> Vec<&str> {
+    pluck(&visuals["charts"], "name")
+}
+
+/// The data of the chart with this name.
+fn plot<'a>(visuals: &'a Value, name: &str) -> &'a Value {
+    let mut charts = items(&visuals["charts"]).iter();
+    let chart = charts.find(|chart| chart["name"] == name).expect(name);
+    chart["plot"].as_object().unwrap().values().next().unwrap()
+}
+
+/// The points of the lines of a chart with one panel.
+fn lines(visuals: &Value, name: &str) -> Vec<Vec<(f64, f64)>> {
+    let point = |sample: &Value| (sample["x"].as_f64().unwrap(), sample["y"].as_f64().unwrap());
+    let series = items(&plot(visuals, name)["facets"][0]["lines"]).iter();
+    series
+        .map(|line| items(&line["samples"]).iter().map(point).collect())
+        .collect()
+}
+
+/// The quantile q of the reads is −10 ms × ln(1 − q). With 80,000 reads, four standard errors are
+/// at most 6.5% of it, and the buckets of the histogram add less than 1%.
+#[test]
+fn latency_chart_matches_exponential_quantiles() {
+    let visuals = load_visuals(&run(EXPONENTIAL, ""));
+    let [reads, writes] = &lines(&visuals, "latency")[..] else {
+        panic!("{visuals:#}");
+    };
+
+    assert!(
+        reads.len() > 70 && reads.last().unwrap().0 == 0.999,
+        "{reads:?}"
+    );
+    for (quantile, seconds) in reads {
+        let expected = -0.01 * (1.0 - quantile).ln();
+        assert!(
+            (seconds / expected - 1.0).abs() < 0.075,
+            "{seconds} at {quantile}"
+        );
+    }
+    assert!(
+        writes
+            .iter()
+            .all(|(_, seconds)| (seconds - 0.03).abs() < 3e-4)
+    );
+
+    // One copy is never stale.
+    assert_eq!(chart_names(&visuals), ["map", "latency"]);
+}
+
+/// A write meets an entry of any age, so after t, the share t / TTL of the caches has expired. An
+/// entry is absent for 0.2 s of 10.2 s, and 2,000 writes leave four standard errors of 4 points.
+#[test]
+fn staleness_decays_linearly_on_linear_axis() {
+    let dir = run(include_str!("visuals/straight-line.toml"), "");
+    let visuals = load_visuals(&dir);
+
+    let curve = &lines(&visuals, "staleness")[0];
+    assert!(curve.len() > 10, "{curve:?}");
+    for (seconds, fraction) in curve {
+        let expected = 1.0 - ((seconds + 0.2) / 10.2).min(1.0);
+        assert!(
+            (fraction - expected).abs() < 0.05,
+            "{fraction} after {seconds} s"
+        );
+    }
+
+    let words = pictures::words(&dir.text("out/staleness.svg"));
+    assert!(words.contains("0 2 s 4 s 6 s 8 s 10 s"), "{words}");
+}
+
+/// By hand: with fewer than 99% of hits, p99 is the round trip to the store with or without a
+/// cache. Only the median shows that a hit takes about 4 ms.
+#[test]
+fn report_uses_median_to_show_cache_benefit() {
+    let scenario = include_str!("visuals/cache-looks-slow.toml");
+    let lines = stored_summary(&run(scenario, "")).lines;
+    assert!(
+        lines[1].starts_with("Read latency p50: ") && lines[1].contains(" 4."),
+        "{lines:#?}"
+    );
+
+    let extra_variants = indoc! {"
+        [variant.longer]
+        'namespace.kv.cache.edge.ttl' = '15s'
+        [variant.shorter]
+        'namespace.kv.cache.edge.ttl' = '5s'
+        [variant.near]
+        'namespace.kv.replicas' = ['SIN']
+    "};
+    let visuals = load_visuals(&run(&format!("{scenario}{extra_variants}"), ""));
+
+    let mut dots = items(&plot(&visuals, "trade-off")["cases"]).iter();
+    let cached = dots.find(|dot| dot["name"] == "cached").unwrap();
+    assert!(cached["y"]["number"].as_f64() < Some(0.005), "{cached}");
+}
+
+/// By hand: while the only replica is down, every read and every write fails.
+#[test]
+fn timeline_separates_read_and_write_errors() {
+    let fault = indoc! {"
+        [fault.down]
+        what.site-down.at = 'FRA'
+        start = '60s'
+        for = '60s'
+    "};
+    let scenario = EXPONENTIAL.replace(
+        "at = \"FRA\"\nnamespace",
+        "at = \"LHR\"\ntimeout = \"1s\"\nnamespace",
+    );
+    let visuals = load_visuals(&run(&format!("{scenario}{fault}"), ""));
+
+    let timeline = plot(&visuals, "timeline");
+    assert_eq!(
+        timeline["facets"][0]["incidents"],
+        serde_json::json!([[60.0, 120.0]])
+    );
+    assert_eq!(
+        pluck(&timeline["series"], "text"),
+        ["write errors", "read errors"]
+    );
+
+    for (seconds, fraction) in lines(&visuals, "timeline").concat() {
+        match seconds {
+            ..55.0 | 125.0.. => assert_eq!(fraction, 0.0, "{seconds}"),
+            65.0..115.0 => assert_eq!(fraction, 1.0, "{seconds}"),
+            _ => {}
+        }
+    }
+}
+
+/// By hand: no old value lasts an hour, but only the store in the users' own location answers in 50
+/// ms.
+#[test]
+fn trade_off_plots_binding_threshold() {
+    let extra_variants = indoc! {"
+        [variant.longer]
+        'namespace.kv.cache.edge.ttl' = '15s'
+        [variant.shorter]
+        'namespace.kv.cache.edge.ttl' = '5s'
+        [variant.near]
+        'namespace.kv.replicas' = ['SYD']
+        [variant.halfway]
+        'namespace.kv.replicas' = ['SIN']
+    "};
+    let scenario = include_str!("visuals/cache-looks-slow.toml").to_owned() + extra_variants;
+    let thresholds = "--require staleness.max<1h --require read.p99<50ms --minimize write.p99";
+    let visuals = load_visuals(&run(&scenario, thresholds));
+
+    let axes = ["x", "y"].map(|axis| &plot(&visuals, "trade-off")[axis]["name"]);
+    assert_eq!(axes, ["Write latency p99", "Read latency p99"]);
+}
+
+/// A TTL of zero has no logarithm, and once made the axis linear, with all other values on top of
+/// it.
+#[test]
+fn sweep_chart_shows_every_value_and_binding_threshold() {
+    let options =
+        "--vary ttl=0s,1s,10s,1h --require staleness.max<2h --require staleness.max<5s --trials 2";
+    let dir = run_with_exit_code(include_str!("visuals/straight-line.toml"), options, 1);
+
+    let words = pictures::words(&dir.text("out/comparison-1.svg"));
+    for expected in [
+        "0 s",
+        "1 s",
+        "10 s",
+        "1 h",
+        "TTL (log scale)",
+        "must be < 5 s",
+    ] {
+        assert!(words.contains(expected), "{expected}: {words}");
+    }
+}
+
+/// Three replicas, with clients near each of them.
+const GLOBAL: &str = r#"
+trials = 4
+duration = "60s"
+[namespace.kv]
+keys = 10
+replicas = ["IAD", "FRA", "SIN"]
+replication.quorum = { r = 2, w = 2 }
+timeout = "1s"
+[client.users]
+at = ["IAD", "LHR", "SIN", "NRT"]
+reads = "80/s"
+writes = "20/s"
+"#;
+
+fn visuals_with_fault(kind: &str, options: &str) -> Value {
+    let fault = format!("[fault.f]\nwhat.{kind}\nstart = '20s'\nfor = '30s'\n");
+    load_visuals(&run(&format!("{GLOBAL}{fault}"), options))
+}
+
+/// Each link of the map, such as `Frankfurt route London`.
+fn links(visuals: &Value) -> Vec<String> {
+    let map = plot(visuals, "map");
+    let names = pluck(&map["locations"], "name");
+
+    let mut links = Vec::new();
+    for link in items(&map["links"]) {
+        let [a, b] = [0, 1].map(|end| names[link["ends"][end].as_u64().unwrap() as usize]);
+        links.push(format!(
+            "{} {} {}",
+            a.min(b),
+            link["kind"].as_str().unwrap(),
+            a.max(b)
+        ));
+    }
+    links.sort();
+    links
+}
+
+/// The locations and the share of failed reads of each group of clients.
+fn read_errors(visuals: &Value) -> Vec<(&str, f64)> {
+    let impact = &visuals["impacts"][0];
+    let outcomes = items(&impact["rows"][0]["outcomes"]).iter();
+    let rates = outcomes.map(|outcome| outcome["read_errors"]["number"].as_f64().unwrap());
+    pluck(&impact["groups"], "locations")
+        .into_iter()
+        .zip(rates)
+        .collect()
+}
+
+#[test]
+fn partition_appears_on_map_and_splits_impact_by_side() {
+    let visuals = visuals_with_fault("partition.at = ['SIN', 'NRT']", "");
+
+    let expected = [
+        "Frankfurt faulty Singapore",
+        "Frankfurt replication Washington",
+        "Frankfurt route London",
+        "Singapore faulty Washington",
+        "Singapore route Tokyo",
+    ];
+    assert_eq!(links(&visuals), expected);
+
+    let [
+        ("Singapore and Tokyo", asia),
+        ("Washington and London", 0.0),
+    ] = read_errors(&visuals)[..]
+    else {
+        panic!("{:?}", read_errors(&visuals));
+    };
+    assert!(asia > 0.95, "{asia}");
+}
+
+/// Everybody notices the election, but only the clients at the leader's site stay without service.
+#[test]
+fn minor_global_impact_does_not_hide_local_outage() {
+    let visuals = visuals_with_fault(
+        "site-down = { at = 'IAD', clients = 'fail' }",
+        "--set replication=consensus",
+    );
+
+    let [("Washington", 1.0), (_, others)] = read_errors(&visuals)[..] else {
+        panic!("{:?}", read_errors(&visuals));
+    };
+    assert!(0.0 < others && others < 0.5, "{others}");
+}
+
+#[test]
+fn random_noise_does_not_split_clients() {
+    for seed in 1..=5 {
+        let visuals = visuals_with_fault(
+            "store-errors = { namespaces = ['kv'], share = '30%' }",
+            &format!("--seed {seed}"),
+        );
+        assert_eq!(
+            pluck(&visuals["impacts"][0]["groups"], "name"),
+            ["All clients"]
+        );
+    }
+}
+
+#[test]
+fn single_region_renders_as_node_diagram() {
+    let scenario = GLOBAL
+        .replace(r#"["IAD", "FRA", "SIN"]"#, "{ FRA = 3 }")
+        .replace(r#"["IAD", "LHR", "SIN", "NRT"]"#, "'FRA'");
+    let visuals = load_visuals(&run(&scenario, "--set replication=primary-backup"));
+
+    let expected = [
+        "Frankfurt route Frankfurt.1",
+        "Frankfurt route Frankfurt.2",
+        "Frankfurt route Frankfurt.3",
+        "Frankfurt.1 replication Frankfurt.2",
+        "Frankfurt.1 replication Frankfurt.3",
+    ];
+    assert_eq!(links(&visuals), expected);
+    assert!(plot(&visuals, "map")["locations"][0]["coordinates"].is_null());
+}
+
+/// Each of 10 keys is read twice a second at each of 4 locations, so a cache with a TTL of 2 s
+/// fetches it every 2.5 s plus a round trip of up to 0.25 s. Later tiers without a TTL pass that
+/// on.
+#[test]
+fn request_path_shows_rate_per_tier() {
+    let caches = "cache.local = { ttl = '2s', coalesce = true }\ncache.edge.ttl = '1ms'";
+    let visuals = load_visuals(&run(&GLOBAL.replace("timeout = \"1s\"", caches), ""));
+
+    let hops = items(&visuals["request_paths"][0]["hops"]);
+    assert_eq!(hops.len(), 3);
+    for (hop, expected) in hops.iter().zip([77.5..82.5, 14.3..16.2, 14.3..16.2]) {
+        assert!(
+            expected.contains(&hop["per_second"].as_f64().unwrap()),
+            "{hop}"
+        );
+    }
+}
+
+#[test]
+fn grid_shows_never_iff_quorums_overlap() {
+    let visuals = load_visuals(&run(GLOBAL, "--vary r=1,2,3 --vary w=1,2,3"));
+
+    let grid = plot(&visuals, "comparison-1");
+    for (r, w) in (1..=3).flat_map(|r| [(r, 1), (r, 2), (r, 3)]) {
+        assert_eq!(
+            grid["cells"][r - 1][w - 1]["is_never"],
+            r + w > 3,
+            "R={r}, W={w}"
+        );
+    }
+}
+
+/// An old value lasts for one TTL plus the slowest possible write and fetch, which take about a
+/// second.
+#[test]
+fn search_curves_show_threshold_and_solution() {
+    let scenario = GLOBAL.replace("timeout", "cache.edge.ttl");
+    let visuals = load_visuals(&run(
+        &scenario,
+        "--vary r=1,2 --maximize ttl --require staleness.max<5s",
+    ));
+
+    for name in ["comparison-1", "comparison-2"] {
+        let curve = plot(&visuals, name);
+        let solution = items(&curve["points"])
+            .iter()
+            .find(|point| point["is_chosen"] == true);
+        assert_eq!(curve["limit"]["at"], 5.0);
+        assert!(
+            (3.0..5.0).contains(&solution.unwrap()["at"].as_f64().unwrap()),
+            "{curve}"
+        );
+    }
+}
+
+#[test]
+fn worst_fault_is_listed_first() {
+    let mut scenario = GLOBAL.to_owned();
+    for (start, at) in [
+        (10, "IAD"),
+        (18, "FRA"),
+        (26, "SIN"),
+        (34, "IAD"),
+        (42, "FRA', 'SIN"),
+    ] {
+        scenario += &format!(
+            "[fault.at-{start}]\nwhat.replica-down.at = ['{at}']\nstart = '{start}s'\nfor = '5s'\n"
+        );
+    }
+    let visuals = load_visuals(&run(&scenario, ""));
+    assert_eq!(
+        pluck(&visuals["impacts"], "title")[0],
+        "Replica in Frankfurt and Singapore down"
+    );
+}
+
+#[test]
+fn map_shows_failed_link_to_remote_primary() {
+    let visuals = visuals_with_fault(
+        "link-down = { from = 'NRT', to = 'IAD' }",
+        "--set replication=primary-backup",
+    );
+    assert!(links(&visuals).contains(&"Tokyo faulty Washington".to_owned()));
+}
+
+/// Every round trip takes 100 ms, and the fault adds 200 ms to each direction of one of them.
+#[test]
+fn slow_link_splits_impact_by_latency() {
+    let scenario = r#"
+        network.rtt.constant = "100ms"
+        namespace.kv = { keys = 10, replicas = ["FRA"] }
+        client.users = { at = ["IAD", "LHR", "NRT"], reads = "60/s", updates = "6/s" }
+        fault.f = { what.link-slow = { from = "NRT", to = "FRA", added = "200ms" }, start = "200s", for = "600s" }
+    "#;
+    let impact = &load_visuals(&run(scenario, "--trials 4"))["impacts"][0];
+    assert_eq!(
+        pluck(&impact["groups"], "locations"),
+        ["Tokyo", "Washington and London"]
+    );
+
+    let outcomes = &impact["rows"][0]["outcomes"];
+    assert_eq!(outcomes[0]["latencies"][0], "100 ms → 500 ms");
+    assert_eq!(
+        outcomes[1]["latencies"],
+        serde_json::json!(["100 ms → 100 ms", "200 ms → 200 ms"])
+    );
+}
+
+#[test]
+fn map_shows_change_stream() {
+    let scenario = r#"
+        namespace.db = { keys = 10, replicas = ["IAD"] }
+        namespace.kv = { keys = 10, replicas = ["SIN"], source.namespace = "db" }
+        client.writers = { namespace = "db", at = "IAD", writes = "1/s" }
+        client.readers = { namespace = "kv", at = "SIN", reads = "10/s" }
+    "#;
+    let visuals = load_visuals(&run(scenario, "--trials 2"));
+    assert_eq!(links(&visuals), ["Singapore replication Washington"]);
+}
+
+/// Asia has the slowest requests, and they all fail.
+#[test]
+fn partition_does_not_appear_to_improve_latency() {
+    let fault = "[fault.f]\nwhat.partition.at = ['SIN', 'NRT']\nstart = '20s'\nfor = '30s'";
+    let dir = run(&(GLOBAL.replace("writes = \"20/s\"", "") + fault), "");
+
+    let page = dir.text("out/report.html");
+    let (first_screen, _) = page.split_once("<table").unwrap();
+    assert!(first_screen.contains("Read errors"));
+    assert!(!first_screen.contains("Read latency"));
+}
+
+#[test]
+fn lead_visual_matches_run_type() {
+    let outage = "fault.down = { what.replica-down = {}, start = '60s', for = '20s' }\n";
+    for (extra_toml, options, lead) in [
+        ("", "", "map"),
+        (outage, "", "timeline"),
+        ("", "--vary client.users.writes=1/s,2/s", "sweep"),
+        ("variant = { a = {}, b = {} }\n", "", "table"),
+    ] {
+        let dir = run(&format!("{extra_toml}{EXPONENTIAL}"), options);
+        assert_eq!(load_visuals(&dir)["lead"], lead);
+    }
+}
+
+/// Writes take 30 and 60 ms, so the first bar is half as long, and the tick is at 45 / 60.
+#[test]
+fn bars_and_ticks_use_same_scale() {
+    let cases = "variant = { fast = {}, slow.site.store.service.write = '60ms' }\n";
+    let dir = run_with_exit_code(
+        &format!("{cases}{EXPONENTIAL}"),
+        "--require write.p50<45ms",
+        1,
+    );
+
+    let visuals = load_visuals(&dir);
+    let rows = items(&plot(&visuals, "comparison")["rows"]);
+    for (row, length, fails) in [(&rows[0], 0.5, false), (&rows[1], 1.0, true)] {
+        let cell = &row["cells"][0];
+        assert_eq!(
+            cell["gauge"],
+            serde_json::json!({ "value": length, "threshold": 0.75 })
+        );
+        assert_eq!(cell["fails"], fails);
+    }
+}
